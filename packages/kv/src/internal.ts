@@ -1,6 +1,6 @@
 // The private entry point for our own packages: the agent, the toolkit and the simulator.
 
-export { MAP_QUESTION, ReplicaDriver, type Send } from './driver/replica-driver.ts'
+export { MAP_HANDLER, ReplicaDriver, type Send } from './driver/replica-driver.ts'
 export { kvLimits } from './limits.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
 export type {

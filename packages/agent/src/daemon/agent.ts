@@ -19,7 +19,7 @@ import { memberJson } from './events/member-json.ts'
 import { Narrator } from './events/narrator.ts'
 import type { AgentServices } from './http/routes/agent-services.ts'
 import { Completeness } from './lifecycle/completeness.ts'
-import type { Whereabouts } from './lifecycle/lack.ts'
+import type { MissingPeers } from './lifecycle/lack.ts'
 import { dataGone, Readiness } from './lifecycle/readiness.ts'
 import { SavedMembers } from './lifecycle/saved-members.ts'
 import { SuccessorSearch } from './lifecycle/successor-search.ts'
@@ -372,7 +372,7 @@ export class Agent implements AgentServices, Disposable {
     this.warn('data-copy', text)
   }
 
-  get whereabouts(): Whereabouts {
+  get missingPeers(): MissingPeers {
     const { data } = this.parts
     const saved = data?.knownMembers() ?? []
     const isSaved = (address: string): boolean =>

@@ -24,7 +24,7 @@ interface Listener {
 }
 
 /** The name of the link requests that carry replication messages. Their responses are empty. */
-export const MAP_QUESTION = 'hearsay:map'
+export const MAP_HANDLER = 'hearsay:map'
 
 /**
  * Sends a message to a member. Resolves when the message has been delivered or is known to be lost.

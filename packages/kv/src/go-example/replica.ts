@@ -158,7 +158,7 @@ export class ExampleReplica implements BatchSource<Batch> {
 
   private setFull(full: boolean): void {
     this.isFull = full
-    this.listeners.tell('full', { full, bytes: this.bytes, maxBytes: this.maxBytes })
+    this.listeners.enqueue('full', { full, bytes: this.bytes, maxBytes: this.maxBytes })
     if (full) this.listeners.warn('full', this.fullError().message)
   }
 

@@ -5,7 +5,7 @@ import {
   MemberlistError,
   type MemberlistEvent,
 } from '@hearsay/memberlist'
-import { MAP_QUESTION, type ReplicaDriver } from '../driver/replica-driver.ts'
+import { MAP_HANDLER, type ReplicaDriver } from '../driver/replica-driver.ts'
 import type { StoreLinks } from '../store.ts'
 
 /** The `form` that marks a request or response as bytes rather than JSON. */
@@ -36,12 +36,12 @@ export async function attach(
     await closeOwn()
     throw error
   }
-  links.answer(MAP_QUESTION, ({ data }, from) => {
+  links.answer(MAP_HANDLER, ({ data }, from) => {
     driver.heard(from, data)
     return EMPTY_REPLY
   })
   driver.start(list.local.name, (member, data) =>
-    links.ask(member, MAP_QUESTION, { form: BYTES, data }),
+    links.ask(member, MAP_HANDLER, { form: BYTES, data }),
   )
   // Only members that announce a key/value store (`map`) become peers. Go programs, Serf and some
   // agents have no store.

@@ -362,7 +362,10 @@ export class NativeStore extends BaseStore implements KvStore {
         this.refused(event)
         return
       case 'dropped':
-        this.listeners.tell('dropped', { member: event.member, entries: event.writes.map(entryOf) })
+        this.listeners.enqueue('dropped', {
+          member: event.member,
+          entries: event.writes.map(entryOf),
+        })
         return
       case 'full':
         this.fullChanged(event.full)
@@ -374,7 +377,7 @@ export class NativeStore extends BaseStore implements KvStore {
         this.ackWaiters.confirmed(event.write, event.member)
         return
       case 'spread':
-        this.listeners.tell('spread', event.spread)
+        this.listeners.enqueue('spread', event.spread)
         return
       case 'receipt':
       case 'handover':
@@ -402,7 +405,7 @@ export class NativeStore extends BaseStore implements KvStore {
   private fullChanged(full: boolean): void {
     const { bytes, settings } = this.replica.state
     const { maxBytes } = settings
-    this.listeners.tell('full', { full, bytes, maxBytes })
+    this.listeners.enqueue('full', { full, bytes, maxBytes })
     if (!full) return
     this.listeners.warn(
       'full',

@@ -22,7 +22,7 @@ export class Listeners {
   private readonly emitter = new EventEmitter().setMaxListeners(0)
   private readonly warnings = new StoreWarnings(
     () => performance.now(),
-    (warning) => this.tell('warning', warning),
+    (warning) => this.enqueue('warning', warning),
   )
   private queue: QueuedEvent[] = []
   private readonly undeliveredWarnings = new Map<KvWarning['code'], KvWarning>()
@@ -34,7 +34,7 @@ export class Listeners {
   on<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): void {
     this.emitter.on(name, listener)
     if (name !== 'warning') return
-    for (const warning of this.undeliveredWarnings.values()) this.tell('warning', warning)
+    for (const warning of this.undeliveredWarnings.values()) this.enqueue('warning', warning)
     this.undeliveredWarnings.clear()
   }
 
@@ -42,7 +42,7 @@ export class Listeners {
     this.emitter.off(name, listener)
   }
 
-  tell(...event: QueuedEvent): void {
+  enqueue(...event: QueuedEvent): void {
     if (this.emitter.listenerCount(event[0]) === 0) {
       if (event[0] === 'warning') this.undeliveredWarnings.set(event[1].code, event[1])
       return
@@ -54,7 +54,7 @@ export class Listeners {
   changed(added: ChangeWithoutCursor | LazyPut): void {
     const number = this.changes.append(added)
     const change = this.emitter.listenerCount('change') > 0 ? this.changes.at(number) : undefined
-    if (change !== undefined) this.tell('change', change)
+    if (change !== undefined) this.enqueue('change', change)
   }
 
   warn(code: KvWarning['code'], text: string): void {
@@ -62,7 +62,7 @@ export class Listeners {
   }
 
   refusalChanged(refusal: KvError | undefined): void {
-    this.tell('writable', refusal === undefined)
+    this.enqueue('writable', refusal === undefined)
     if (refusal !== undefined) this.warn('storage', refusal.message)
   }
 
@@ -97,7 +97,7 @@ export class Listeners {
 
   private report(warning: KvWarning): void {
     if (this.emitter.listenerCount('warning') === 0) printWarning(warning.text, warning.error)
-    this.tell('warning', warning)
+    this.enqueue('warning', warning)
   }
 }
 
@@ -105,11 +105,11 @@ export class Listeners {
 export class StoreWarnings {
   private readonly warnedAt = new Map<KvWarning['code'], number>()
   private readonly now: () => number
-  private readonly tell: (warning: KvWarning) => void
+  private readonly emit: (warning: KvWarning) => void
 
-  constructor(now: () => number, tell: (warning: KvWarning) => void) {
+  constructor(now: () => number, emit: (warning: KvWarning) => void) {
     this.now = now
-    this.tell = tell
+    this.emit = emit
   }
 
   warn(code: KvWarning['code'], text: string): void {
@@ -117,6 +117,6 @@ export class StoreWarnings {
     const last = this.warnedAt.get(code)
     if (last !== undefined && now - last < WARNING_INTERVAL_MS) return
     this.warnedAt.set(code, now)
-    this.tell({ code, text })
+    this.emit({ code, text })
   }
 }

@@ -179,7 +179,7 @@ export class Core {
   }
 
   /** Whether the table has another member that is alive or suspected. */
-  get hasCompany(): boolean {
+  get hasLivePeers(): boolean {
     const { members, leaving } = this
     return members.count(ALIVE) + members.count(SUSPECT) > (leaving ? 0 : 1)
   }

@@ -375,8 +375,8 @@ export class Engine {
     return this.core.members.takeChanged()
   }
 
-  get hasCompany(): boolean {
-    return this.core.hasCompany
+  get hasLivePeers(): boolean {
+    return this.core.hasLivePeers
   }
 
   /** How many user broadcasts are queued, and how many of them have never been sent. */

@@ -15,7 +15,7 @@ export async function untilGossiped(
 ): Promise<void> {
   const done = gossiped.then(() => true)
   const isGossiped =
-    !node.engine.hasCompany || (await within(node.clock, timeoutMs - spentMs, done, true))
+    !node.engine.hasLivePeers || (await within(node.clock, timeoutMs - spentMs, done, true))
   node.checkOpen()
   if (!isGossiped) throw new MemberlistError('ERR_TIMEOUT', timeoutText, { data: { timeoutMs } })
 }

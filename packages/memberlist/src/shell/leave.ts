@@ -59,7 +59,7 @@ export class Leaving {
     // the join may be stuck on a dead address.
     const { probeTimeoutMs } = node.prepared.settings
     const graceMs = Math.min(timeoutMs, probeTimeoutMs, JOIN_GRACE_MS)
-    if (joiner.isUnderWay && !node.engine.hasCompany) await joiner.finish(graceMs)
+    if (joiner.isUnderWay && !node.engine.hasLivePeers) await joiner.finish(graceMs)
     joiner.close()
     const lastMs = (timeoutMs - spentMs) / 2
     const last: Promise<number>[] = []
@@ -80,7 +80,7 @@ async function sayGoodbye(node: MemberlistNode, timeoutMs: number, spentMs: numb
     engine.leave(node.clock.now(), resolve)
     // Stop waiting when no peer remains, which happens if all members leave at once.
     const resolveIfAlone = (): void => {
-      if (!engine.hasCompany) resolve(undefined)
+      if (!engine.hasLivePeers) resolve(undefined)
     }
     events.emitter.on('leave', resolveIfAlone)
     events.emitter.on('fail', resolveIfAlone)

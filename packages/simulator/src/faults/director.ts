@@ -41,7 +41,7 @@ export class Director {
     return columnOf(indicesOf(members), this.world.capacity)
   }
 
-  tell(members: readonly SimulatedMember[], text: string): void {
+  record(members: readonly SimulatedMember[], text: string): void {
     this.world.fault(indicesOf(members), `${namesOf(members)} ${text}`)
   }
 
@@ -57,7 +57,7 @@ export class Director {
     for (const member of members) member.isDisturbed = true
     faults.add(fault)
     this.during(forMs, () => {
-      if (faults.delete(fault)) this.tell(members, 'are reached again')
+      if (faults.delete(fault)) this.record(members, 'are reached again')
     })
   }
 

@@ -16,7 +16,7 @@ const RECENT_PACKETS = 64
 export const performForge: Perform<'forge'> = (director, step) => {
   const { world } = director
   const members = director.choose(step.who)
-  director.tell(members, `send forged messages, one each ${step.everyMs} ms`)
+  director.record(members, `send forged messages, one each ${step.everyMs} ms`)
   for (const member of members) {
     const liar = new Liar(director, member)
     member.isDisturbed = true

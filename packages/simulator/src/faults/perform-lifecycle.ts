@@ -11,7 +11,7 @@ const STOPS_AFTER_MS = 5_000
 export const performCrash: Perform<'crash'> = (director, step) => {
   const { world } = director
   const members = director.choose(step.who)
-  director.tell(members, step.hostLives ? 'are killed' : 'crash')
+  director.record(members, step.hostLives ? 'are killed' : 'crash')
   for (const member of members) {
     const remembered = step.memory === true ? knownHosts(member) : undefined
     crash(world, member, step.hostLives)
@@ -24,7 +24,7 @@ export const performRestartAll: Perform<'restart-all'> = (director, step) => {
   const { world, draws } = director
   const members = director.choose('all')
   const downMs = director.time(step.downMs)
-  director.tell(members, `are stopped for ${Math.round(downMs)} ms, all`)
+  director.record(members, `are stopped for ${Math.round(downMs)} ms, all`)
   const remembered = members.map((member) =>
     step.memory === true ? knownHosts(member) : undefined,
   )
@@ -50,7 +50,7 @@ function startLater(
     if (!director.starting.delete(member.index)) return
     restart(world, member, remembered)
     const how = remembered === undefined ? 'with no memory' : 'and remembers'
-    director.tell([member], `starts again, ${how}`)
+    director.record([member], `starts again, ${how}`)
   }
   director.starting.set(member.index, start)
   world.after(delayMs, start)
@@ -69,12 +69,12 @@ export const performJoin: Perform<'join'> = (director, step) => {
     member.join([...hosts])
     joined.push(member)
   }
-  director.tell(joined, 'join')
+  director.record(joined, 'join')
 }
 
 export const performLeave: Perform<'leave'> = (director, step) => {
   const members = director.choose(step.who)
-  director.tell(members, 'leave')
+  director.record(members, 'leave')
   for (const member of members) leave(director, member, step.stopAfterMs ?? STOPS_AFTER_MS)
 }
 
@@ -98,7 +98,7 @@ export const performUpgrade: Perform<'rolling-upgrade'> = (director, step) => {
   const { world } = director
   const members = director.choose('all')
   const { everyMs, downMs, protocolVersion = 5 } = step
-  director.tell(members, `are upgraded, one each ${everyMs} ms`)
+  director.record(members, `are upgraded, one each ${everyMs} ms`)
   for (const [index, member] of members.entries()) {
     world.after(index * everyMs, () => {
       if (!member.isLive || director.isOver) return

@@ -5,7 +5,7 @@ import type { Perform } from './director.ts'
 
 export const performBroadcast: Perform<'broadcast'> = (director, step) => {
   const members = director.choose(step.who)
-  director.tell(members, 'broadcast')
+  director.record(members, 'broadcast')
   for (const member of members) {
     for (let left = step.count ?? 1; left > 0; left--) {
       const message = newMessage(director.world, member, step.bytes ?? 64)
@@ -64,7 +64,7 @@ function newMessage(world: World, from: SimulatedMember, bytes: number): UserMes
 
 export const performUpdateMeta: Perform<'update-meta'> = (director, step) => {
   const members = director.choose(step.who)
-  director.tell(members, 'change their metadata')
+  director.record(members, 'change their metadata')
   for (const member of members) {
     const meta = new Uint8Array(step.bytes ?? 32)
     for (let at = 0; at < meta.length; at++) meta[at] = director.draws.below(256)
@@ -82,7 +82,7 @@ export const performUpdateMeta: Perform<'update-meta'> = (director, step) => {
 export const performPublish: Perform<'publish'> = (director, step) => {
   const { world } = director
   const members = director.choose(step.who)
-  director.tell(members, `publish every ${step.everyMs} ms`)
+  director.record(members, `publish every ${step.everyMs} ms`)
   const publish = (): void => {
     for (const { name, isLive, isPaused, hasLeft } of members) {
       if (isLive && !isPaused && !hasLeft) world.topicMembers.get(name)?.publish(step.bytes ?? 100)

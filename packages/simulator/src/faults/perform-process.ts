@@ -5,7 +5,7 @@ export const performPause: Perform<'pause'> = (director, step) => {
   const members = director.choose(step.who)
   for (const member of members) {
     const forMs = director.time(step.forMs)
-    director.tell([member], `stands still for ${Math.round(forMs)} ms`)
+    director.record([member], `stands still for ${Math.round(forMs)} ms`)
     director.pause(member, forMs, step.stops)
   }
 }
@@ -13,7 +13,7 @@ export const performPause: Perform<'pause'> = (director, step) => {
 export const performStutter: Perform<'stutter'> = (director, step) => {
   const members = director.choose(step.who)
   const forMs = director.time(step.forMs)
-  director.tell(members, `stand still time and again for ${Math.round(forMs)} ms`)
+  director.record(members, `stand still time and again for ${Math.round(forMs)} ms`)
   const until = director.world.now + forMs
   for (const member of members) stutter(director, step, member, until)
 }
@@ -36,13 +36,13 @@ export const performClockJump: Perform<'clock-jump'> = (director, step) => {
   for (const member of members) {
     const byMs = Math.round(director.time(step.byMs))
     if (step.monotonic === true) {
-      director.tell([member], `has its monotonic clock jump by ${byMs} ms`)
+      director.record([member], `has its monotonic clock jump by ${byMs} ms`)
       member.isDisturbed = true
       const record = director.world.topicMembers.get(member.name)?.record
       if (record !== undefined) record.jumpedAt = director.world.now
       member.jump(Math.abs(byMs))
     } else {
-      director.tell([member], `has its wall clock jump by ${byMs} ms`)
+      director.record([member], `has its wall clock jump by ${byMs} ms`)
       member.wallOffsetMs += byMs
     }
   }

@@ -47,7 +47,7 @@ export interface ClusterStats extends RequestStats {
 /** The name of the request with which agents fetch a process's statistics. */
 export const STATISTICS = 'hearsay:stats'
 /** The response to an agent lists at most this many topics, the busiest first. */
-export const TOPICS_TOLD = 1_000
+export const MAX_REPORTED_TOPICS = 1_000
 
 /** Collects the figures of all features, for `stats()` and for agents. */
 export class Statistics {
@@ -56,7 +56,7 @@ export class Statistics {
   constructor(node: ClusterNode, traffic: TopicTraffic) {
     this.node = node
     node.requests.handle(STATISTICS, anything, async () =>
-      this.read(await traffic.busiest(TOPICS_TOLD)),
+      this.read(await traffic.busiest(MAX_REPORTED_TOPICS)),
     )
   }
 

@@ -1,4 +1,4 @@
-import { type EmbeddedStore, MAP_QUESTION } from '@hearsay/kv/internal'
+import { type EmbeddedStore, MAP_HANDLER } from '@hearsay/kv/internal'
 import type { Content } from '@hearsay/memberlist/links'
 import { BYTES } from '../codec/values.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -20,20 +20,20 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
     if (returning !== undefined) return returning.then(() => send(member, data))
     // Extend the timeout for large values, assuming one megabyte per second.
     const timeoutMs = 5_000 + Math.ceil(data.length / 1_000)
-    const request = { handler: MAP_QUESTION, key: undefined, timeoutMs, form: BYTES, data }
+    const request = { handler: MAP_HANDLER, key: undefined, timeoutMs, form: BYTES, data }
     return new Promise((resolve) => requests.requestBytes(member, request, resolve))
   }
   const replica = store.connect(self.name, send, (member, data) =>
-    requests.send(member, MAP_QUESTION, data),
+    requests.send(member, MAP_HANDLER, data),
   )
   // Flush map writes before other messages, so that a write arrives before any message that refers
   // to it.
   pubsub.beforeSend = () => store.flush()
   requests.beforeSend = (member, handler) => {
-    if (handler !== MAP_QUESTION) store.flush(member)
+    if (handler !== MAP_HANDLER) store.flush(member)
   }
   // The replica decodes the messages itself, and counts the invalid ones.
-  requests.respond(MAP_QUESTION, bytesOf, (data, { from }) => {
+  requests.respond(MAP_HANDLER, bytesOf, (data, { from }) => {
     replica.heard(from, data)
     return RECEIVED
   })

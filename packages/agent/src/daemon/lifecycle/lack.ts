@@ -3,7 +3,7 @@ import { namesText } from '../../output/names-text.ts'
 
 export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'unreadable'
 
-export interface Whereabouts {
+export interface MissingPeers {
   /**
    * All members that are saved in the data directory, followed by the other addresses that the
    * latest join failed to reach.
@@ -23,7 +23,7 @@ const reasons: Record<Lack, string> = {
 
 export function explainLack(
   lack: Lack,
-  { missing, membersPath }: Whereabouts,
+  { missing, membersPath }: MissingPeers,
 ): { incomplete: string; remedy?: string } {
   if (lack !== 'alone') return { incomplete: reasons[lack] }
   const steps =

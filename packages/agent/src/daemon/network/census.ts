@@ -1,4 +1,4 @@
-import { HANDLES, SINGLETON, STATISTICS, TOPICS_TOLD } from 'hearsay/internal'
+import { HANDLES, MAX_REPORTED_TOPICS, SINGLETON, STATISTICS } from 'hearsay/internal'
 import { z } from 'zod'
 import { count } from '../../contract/basic-schemas.ts'
 import {
@@ -18,7 +18,7 @@ const topic = z.object({ name: z.string(), listeners: count, published: count, g
  */
 const answerSchema = z.object({
   links: link.array().max(1_024),
-  topics: topic.array().max(TOPICS_TOLD),
+  topics: topic.array().max(MAX_REPORTED_TOPICS),
 })
 type Answer = z.infer<typeof answerSchema>
 
@@ -118,7 +118,8 @@ export class Census {
     ]) {
       const { data } = answerSchema.safeParse(reply)
       if (data !== undefined) answers.set(member, data)
-      if ((data?.topics.length ?? TOPICS_TOLD) >= TOPICS_TOLD) incomplete.push(member)
+      if ((data?.topics.length ?? MAX_REPORTED_TOPICS) >= MAX_REPORTED_TOPICS)
+        incomplete.push(member)
     }
     return { answers, incomplete }
   }

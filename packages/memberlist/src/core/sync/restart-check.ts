@@ -3,7 +3,7 @@ import type { Settings } from '../../config.ts'
 interface Cluster {
   readonly settings: Settings
   readonly now: number
-  readonly hasCompany: boolean
+  readonly hasLivePeers: boolean
 }
 
 /**
@@ -49,6 +49,6 @@ export class RestartCheck {
    */
   answered(): void {
     this.answerDueAt = LONG_AGO
-    if (this.core.hasCompany) this.endsAt = LONG_AGO
+    if (this.core.hasLivePeers) this.endsAt = LONG_AGO
   }
 }

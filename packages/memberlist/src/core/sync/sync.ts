@@ -23,7 +23,7 @@ interface Cluster extends PartnerContext<KnownMember> {
   readonly now: number
   readonly health: number
   readonly leaving: boolean
-  readonly hasCompany: boolean
+  readonly hasLivePeers: boolean
   readonly clusterSize: number
 }
 
@@ -341,7 +341,7 @@ export class Sync {
    * this also resets the join backoff.
    */
   private isAlone(): boolean {
-    const isAlone = !this.core.leaving && !this.core.hasCompany
+    const isAlone = !this.core.leaving && !this.core.hasLivePeers
     if (!isAlone) this.joinAttempts = 0
     return isAlone
   }

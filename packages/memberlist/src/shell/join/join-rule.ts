@@ -120,7 +120,7 @@ export class JoinRule {
    * because then only members with the same label answer.
    */
   private get trustsJoinAddresses(): boolean {
-    return !this.node.engine.hasCompany || this.node.prepared.security.label.length > 0
+    return !this.node.engine.hasLivePeers || this.node.prepared.security.label.length > 0
   }
 
   /**

@@ -31,7 +31,7 @@ export class Flush {
   /** Whether broadcasts are queued, and there is a peer to send them to. */
   get isNeeded(): boolean {
     const { engine, isClosed } = this.parts
-    return !isClosed && engine.hasCompany && engine.broadcasts.queued > 0
+    return !isClosed && engine.hasLivePeers && engine.broadcasts.queued > 0
   }
 
   async run(timeoutMs: number, signal?: AbortSignal): Promise<void> {

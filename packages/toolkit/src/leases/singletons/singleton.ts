@@ -81,7 +81,9 @@ export class Singleton {
    * its event loop is blocked. A process of version 0.1 is returned even if it is unreachable.
    */
   get holder(): Process | undefined {
-    return this.node.view.active.find((each) => this.roleOf(each) === 'runs' && this.isHeard(each))
+    return this.node.view.active.find(
+      (each) => this.roleOf(each) === 'runs' && this.trustsAnnouncementOf(each),
+    )
   }
 
   get hasEnded(): boolean {
@@ -150,10 +152,11 @@ export class Singleton {
     this.vacantSince ??= node.clock.now()
     const vacantMs = node.clock.now() - this.vacantSince
     const all = node.view.joined.filter((each) => this.roleOf(each) !== undefined)
-    const heard = all.filter((each) => this.isHeard(each))
-    if (vacantMs < OVERSTAY_MS && heard.some((each) => this.roleOf(each) !== 'waits')) return false
+    const trusted = all.filter((each) => this.trustsAnnouncementOf(each))
+    if (vacantMs < OVERSTAY_MS && trusted.some((each) => this.roleOf(each) !== 'waits'))
+      return false
     if (this.awaitsRelease) return true
-    const fit = heard.flatMap(({ name, isStuck }) => (isStuck ? [] : name))
+    const fit = trusted.flatMap(({ name, isStuck }) => (isStuck ? [] : name))
     const hasSilentHolder = all.some((each) => this.roleOf(each) === 'runs')
     const order = node.view.successors(
       this.followsCrash === true || hasSilentHolder ? 'oldest' : 'youngest',
@@ -261,7 +264,7 @@ export class Singleton {
    * and its announcement is ignored. Version 0.1 has no leases, so its last announcement is always
    * relied on.
    */
-  private isHeard(process: Process): boolean {
+  private trustsAnnouncementOf(process: Process): boolean {
     return this.isLegacy(process) || (!process.isStuck && this.node.canReach(process.name))
   }
 

@@ -6,7 +6,7 @@ import type { Diagnosis } from '../../diagnosis/diagnosis.ts'
 import type { FailureTracker } from '../../diagnosis/failure-tracker.ts'
 import type { EventLog } from '../../events/event-log.ts'
 import type { Completeness } from '../../lifecycle/completeness.ts'
-import type { Whereabouts } from '../../lifecycle/lack.ts'
+import type { MissingPeers } from '../../lifecycle/lack.ts'
 import type { Readiness } from '../../lifecycle/readiness.ts'
 import type { Log } from '../../logging/log.ts'
 import type { MetricHistory } from '../../metrics/history.ts'
@@ -40,7 +40,7 @@ interface Storage {
   readonly store: KeyValueStore
   readonly completeness: Pick<Completeness, 'reason' | 'reasonAfterWaiting'>
   readonly copyOf: string | undefined
-  readonly whereabouts: Whereabouts
+  readonly missingPeers: MissingPeers
 }
 
 /** `cluster` and `inspector` are undefined with `--no-links`. */

@@ -64,7 +64,7 @@ async function exportPage(
     bytes: 0,
     next: page.next,
     copyOf: agent.copyOf,
-    ...(reason === undefined ? { incomplete: false } : explainLack(reason, agent.whereabouts)),
+    ...(reason === undefined ? { incomplete: false } : explainLack(reason, agent.missingPeers)),
   }
   let lines = ''
   for (const { key, value, expiresAt: expiry } of page.entries) {
