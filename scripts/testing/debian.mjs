@@ -31,6 +31,7 @@ const PACKAGES = {
   pgbouncer: 'pgbouncer',
   ping: 'iputils-ping',
   prometheus: 'prometheus',
+  ps: 'procps',
   promtool: 'prometheus',
   'redis-server': 'redis-server',
   serf: 'serf',

@@ -1,3 +1,5 @@
+import { spawnSync } from 'node:child_process'
+import { ReadStream } from 'node:tty'
 import type { Surroundings } from './streams.ts'
 
 /** In raw mode, Ctrl-C, Ctrl-\ and Ctrl-Z arrive as characters instead of as signals. */
@@ -6,23 +8,33 @@ const suspendKey = '\u001a'
 
 /**
  * Reads key presses from a terminal without echoing them, for a view that runs until the user
- * quits.
+ * quits. A background job reads no keys, because the system would stop it for using the terminal.
  */
 export class Keyboard {
+  isReading = false
   private readonly stdin: Surroundings['stdin']
   private readonly onQuit: () => void
 
   constructor(stdin: Surroundings['stdin'], onQuit: () => void) {
     this.stdin = stdin
     this.onQuit = onQuit
-    stdin.setRawMode?.(true)
     // A read error means that the terminal was closed, so treat it as quitting.
-    stdin.on('data', this.onKeys).on('error', onQuit)
+    stdin.on('error', onQuit)
+    this.open()
   }
 
   close(): void {
+    if (!this.isReading) return
+    this.isReading = false
     this.stdin.off('data', this.onKeys).pause()
     this.stdin.setRawMode?.(false)
+  }
+
+  private open(): void {
+    if (this.stdin instanceof ReadStream && isBackgroundJob()) return
+    this.isReading = true
+    this.stdin.setRawMode?.(true)
+    this.stdin.on('data', this.onKeys).resume()
   }
 
   private readonly onKeys = (bytes: Buffer): void => {
@@ -38,8 +50,21 @@ export class Keyboard {
    * is resumed.
    */
   private suspend(): void {
-    this.stdin.setRawMode?.(false)
+    this.close()
     process.kill(0, 'SIGTSTP')
-    this.stdin.setRawMode?.(true)
+    this.open()
   }
+}
+
+/**
+ * Whether another process group is in the foreground of our terminal, as after `&`, `bg` or
+ * `timeout`. Node has no call for that, so this asks `ps`, and returns false if there is none.
+ */
+function isBackgroundJob(): boolean {
+  if (process.platform === 'win32') return false
+  const columns = ['-o', 'pgid=', '-o', 'tpgid=']
+  const ps = spawnSync('ps', [...columns, '-p', String(process.pid)], { encoding: 'utf8' })
+  if (ps.status !== 0) return false
+  const [group, foregroundGroup] = ps.stdout.trim().split(/\s+/).map(Number)
+  return foregroundGroup > 0 && foregroundGroup !== group
 }

@@ -37,7 +37,6 @@ export const top = clientCommand({
     const ended = AbortSignal.any([interrupted, quit.signal])
     const hasKeys = screen !== undefined && stdin.isTTY === true
     const keyboard = hasKeys ? new Keyboard(stdin, () => quit.abort()) : undefined
-    const footer = ['', ` ${output.paint('dim', `Press ${hasKeys ? 'q' : 'Ctrl-C'} to quit.`)}`]
     // This client aborts its requests when the user quits, so that a hung agent cannot block the
     // exit.
     const client = new ApiClient(values, ended)
@@ -46,6 +45,8 @@ export const top = clientCommand({
       while (!ended.aborted) {
         if (screen !== undefined) {
           const header = trouble === undefined ? [] : [` ${output.paint('red', trouble)}`]
+          const quitKey = keyboard?.isReading === true ? 'q' : 'Ctrl-C'
+          const footer = ['', ` ${output.paint('dim', `Press ${quitKey} to quit.`)}`]
           const { columns, rows } = screen.size
           const size = { columns, rows: rows - header.length - footer.length }
           screen.draw([...header, ...topLines(latest, size, output.paint), ...footer])
