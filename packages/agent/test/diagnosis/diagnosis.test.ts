@@ -98,6 +98,17 @@ describe('The cluster view that the diagnosis collects', () => {
     expect(asked).toEqual(['b hearsay:sees'])
   })
 
+  test("drops a member's HTTP address when that member leaves", async () => {
+    const answers = { b: report({ http: '10.0.0.2:4001' }) }
+    const { list, diagnosis } = diagnosisOf([agentAt('b')], answers)
+    expect((await diagnosis.view()).http).toEqual({ b: '10.0.0.2:4001' })
+    // Another process takes the name, and sends no report.
+    list.tell({ type: 'leave', member: agentAt('b', { state: 'left' }) })
+    answers.b = undefined
+    diagnosis.outdate()
+    expect((await diagnosis.view()).http).toEqual({})
+  })
+
   test('is reported to other agents on request', async () => {
     const failed = agentAt('c', { state: 'failed' })
     const { own } = diagnosisOf([agentAt('b', { roundTripMs: 0.5 }), failed])

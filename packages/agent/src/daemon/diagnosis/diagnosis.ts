@@ -92,7 +92,8 @@ export class Diagnosis implements Disposable {
   private readonly startedAt = new Date()
   /**
    * Each member's HTTP address and launch details from its last report, kept for when it stops
-   * answering. Each call of `snapshot` removes the members that this agent no longer knows.
+   * answering. A member is removed when it leaves, or when `snapshot` finds that this agent no longer
+   * knows it.
    */
   private readonly processes = new Map<string, Pick<MemberInfo, 'http' | 'launch'>>()
   private readonly timer: NodeJS.Timeout
@@ -112,6 +113,7 @@ export class Diagnosis implements Disposable {
     })
     parts.peers.answer(requests.changes, anything, () => this.reporter.changes.report())
     parts.list.on('event', (event) => {
+      if (event.type === 'leave') this.processes.delete(event.member.name)
       if (parts.list.members.length > maxObservers) return
       // Collect the other agents' reports now. Agents that started before this one may know of
       // failures that it has missed.
