@@ -176,8 +176,8 @@ export interface Scenario {
   readonly settings: Partial<Settings>
   readonly rules: ScenarioRules
   /**
-   * With `bytes`, every message is encoded and decoded. With `messages`, streams skip compression
-   * and encryption, so they have the size of the plain message.
+   * With `bytes`, streams are encoded as on a real network, and have the size that they would have
+   * there. With `messages`, they skip compression, so they have the size of the plain message.
    */
   readonly mode: 'bytes' | 'messages'
   readonly network: Network

@@ -37,7 +37,10 @@ export const SAFE_SHARE = 0.9
 
 /** The data that a store returns to the new holder of a lease. */
 export interface Grant {
-  /** The fencing token. It is larger than that of every earlier holder of the name. */
+  /**
+   * The fencing token. A database must make it larger than that of every earlier holder of the name
+   * in that database. Without a coordinator, that order is not guaranteed.
+   */
   readonly token: bigint
   /** The store's own identifier of the lease, for a function such as `fence`. */
   readonly resource?: string
