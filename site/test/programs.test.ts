@@ -36,8 +36,8 @@ async function twice(page: string, index = 0, ports: number[] = []): Promise<[Pr
 const either = (programs: readonly Program[], beginning: string): Promise<string> =>
   Promise.any(programs.map((each) => each.says(beginning)))
 
-describe('When it runs as two processes, the example program', () => {
-  it('on the home page sends its report from only one process', async () => {
+describe('When an example program runs as two processes,', () => {
+  it("the home page's example sends its report from only one process", async () => {
     const both = await twice('index.md', 1)
     await either(both, 'this process sends the report')
     await new Promise((resolve) => setTimeout(resolve, 500))
@@ -46,7 +46,7 @@ describe('When it runs as two processes, the example program', () => {
     ).toHaveLength(1)
   })
 
-  it('in "Start in five minutes" clears a cached price in both processes', async () => {
+  it('the example in "Start in five minutes" clears a cached price in both processes', async () => {
     const [one, other] = await twice('guides/start.md')
     await other.says('Type tea')
     other.tell('tea')
@@ -55,25 +55,25 @@ describe('When it runs as two processes, the example program', () => {
     }
   })
 
-  it('in the topics guide delivers a message to both processes, and prints the number of receivers', async () => {
+  it('the topics example delivers a message to both processes, and prints the number of receivers', async () => {
     const [one, other] = await twice('guides/topics.md')
     other.tell('tea')
     await Promise.all([one.says('forgot tea'), other.says('forgot tea')])
     await other.says('2 processes were told')
   })
 
-  it('in the requests guide answers a word count request in one of the processes', async () => {
+  it('the requests example answers a word count request in one of the processes', async () => {
     const both = await twice('guides/requests.md')
     both[1].tell('one two three')
     await Promise.all([both[1].says('3 words'), either(both, 'counting for')])
   })
 
-  it('in the objects guide lets both processes play the same game', async () => {
+  it('the objects example lets both processes play the same game', async () => {
     const both = await twice('guides/objects.md')
     await Promise.all([either(both, '1'), either(both, '2')])
   })
 
-  it('in the streams guide lets one process resume a stream that the other produces', async () => {
+  it('the streams example lets one process resume a stream that the other produces', async () => {
     const ports = [await freePort(), await freePort()]
     await twice('guides/streams.md', 0, ports)
     const [one, other] = ports.map((port) => `http://127.0.0.1:${port}/chat`)
@@ -86,13 +86,13 @@ describe('When it runs as two processes, the example program', () => {
     expect(rest.match(/^data: .*/gm)).toEqual(['data: 50', 'data: "done"'])
   })
 
-  it('for claims in the run-once guide sends the report from one of the processes', async () => {
+  it('the claims example sends the report from only one process', async () => {
     const [one, other] = await twice('guides/run-once.md')
     await expect.poll(() => one.lines.join()).toMatch(/: this process sends it/)
     await expect.poll(() => other.lines.join()).toMatch(/: (?:another one does|this process)/)
   })
 
-  it('for singletons in the run-once guide runs its task in one process, and moves it to the other when the first is stopped', async () => {
+  it('the singleton example runs its task in one process, and moves it to the other when the first is stopped', async () => {
     const both = await twice('guides/run-once.md', 1)
     const running = 'this process sends what waits'
     await either(both, running)
@@ -102,19 +102,19 @@ describe('When it runs as two processes, the example program', () => {
     await second.says(running)
   })
 
-  it('in the presence guide shows a new user in both processes', async () => {
+  it('the presence example shows a new user in both processes', async () => {
     const both = await twice('guides/presence.md')
     both[1].tell('ann')
     await Promise.all(both.map((each) => each.says('online: ann')))
   })
 
-  it('in the maps guide switches a feature on in both processes', async () => {
+  it('the maps example switches a feature on in both processes', async () => {
     const both = await twice('guides/maps.md')
     both[1].tell('dark-mode')
     await Promise.all(both.map((each) => each.says('dark-mode is on')))
   })
 
-  it('in the limiters guide enforces one limit across both processes', async () => {
+  it('the limiters example enforces one limit across both processes', async () => {
     const both = await twice('guides/limiter.md')
     const said = (each: Program): string[] => each.lines.filter((line) => /left$|^wait/.test(line))
     for (const each of both) {

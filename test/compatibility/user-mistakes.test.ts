@@ -253,7 +253,7 @@ describe('a mistake in the arguments', () => {
     expectPrinted(/label\?/)
   })
 
-  it("is reported if a profile's settings would keep a member out of Serf clusters", async () => {
+  it('is reported when a settings profile would keep the member from joining Serf clusters', async () => {
     await start({ ...wan(), ...serfSettings }, Serf)
     expectPrinted()
     const steps = [
@@ -398,7 +398,7 @@ describe('no argument warning is printed for', () => {
     expectPrinted()
   })
 
-  it('the once() and on() helpers of node:events, and both still stop on an abort or a break', async () => {
+  it('the once() and on() helpers of node:events, which still stop on an abort or a `break`', async () => {
     await using store = await openNativeStore()
     const [list, serf] = [await start(), await start({}, Serf)]
     const loops = [on(list, 'join'), on(serf, 'user'), on(store, 'change')]

@@ -120,7 +120,7 @@ describe('A limit quoted in a document', () => {
     expect(halfSourced(document)).toEqual([])
   })
 
-  it('is updated from the code, and is an error if its name or unit is unknown', () => {
+  it("is updated from the code, and the update fails if the limit's name or unit is unknown", () => {
     expect(() => withBounds('at most 7<!--kv.nothing-->')).toThrow('kv.nothing')
     expect(() => withBounds('at most 7 apples<!--kv.valueBytes-->')).toThrow('apples')
     expect(withBounds('up to 7 KiB<!--kv.valueBytes--> each')).toBe(

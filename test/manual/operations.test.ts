@@ -107,20 +107,20 @@ describe('deploy/', () => {
   const { panels, templating } = JSON.parse(read('deploy/grafana/hearsay.json')) as Dashboard
   const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))
 
-  it('alerts on metrics that exist', () => {
+  it('has alerts that use only existing metrics', () => {
     needs('/proc')
     const used = metricsIn(rules.replaceAll(/^ +(summary|description):.*$/gm, ''))
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter((name) => !exposed.has(name))).toEqual([])
   })
 
-  it('tests every alert', () => {
+  it('has a test for every alert', () => {
     const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
     const tested = read('deploy/prometheus/hearsay.rules.test.yml')
     expect(alerts.filter((name) => !tested.includes(`alertname="${name}"`))).toEqual([])
   })
 
-  it('has a dashboard of metrics that exist', () => {
+  it('has a dashboard that uses only existing metrics', () => {
     needs('/proc')
     const used = metricsIn(queries.join('\n'))
     expect(used.length).toBeGreaterThan(40)

@@ -153,7 +153,7 @@ describe.each(majors)(
         expect(await situation('byHand')).toBe(3)
       })
 
-      it('that are added at runtime run once per cluster if they opt in, and otherwise cause a warning', async () => {
+      it('run once per cluster if they are added at runtime and opt in, and cause a warning if they do not opt in', async () => {
         const { runs, periods, warnings } = await situation('added')
         expect(runs).toBeLessThanOrEqual(periods)
         expect(warnings).toEqual([expect.stringContaining('The job replaced was added with')])

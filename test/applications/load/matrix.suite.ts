@@ -74,15 +74,18 @@ for (const [name, feature] of Object.entries({ ...features, ...adapters })) {
 }
 
 describe('the load tests detect a deliberately introduced fault', () => {
-  it.each(['topics', 'requests', 'maps'])('when %s run without time slices', async (name) => {
-    onTestFinished(() => vi.restoreAllMocks())
-    vi.spyOn(Slices.prototype, 'hasTime', 'get').mockReturnValue(true)
-    const running = burst(features[name], { names: 1, isAsync: false })
-    await expect(running).rejects.toThrow('to be less than or equal to 51')
-  })
+  it.each(['topics', 'requests', 'maps'])(
+    'when the time limit per event loop turn is removed for %s',
+    async (name) => {
+      onTestFinished(() => vi.restoreAllMocks())
+      vi.spyOn(Slices.prototype, 'hasTime', 'get').mockReturnValue(true)
+      const running = burst(features[name], { names: 1, isAsync: false })
+      await expect(running).rejects.toThrow('to be less than or equal to 51')
+    },
+  )
 
   it.each(['topics', 'requests', 'objects'])(
-    'when %s run in a busy process whose time slices do not grow',
+    'when a busy process does not raise the time limit per event loop turn for %s',
     async (name) => {
       onTestFinished(() => vi.restoreAllMocks())
       vi.spyOn(SliceLimit.prototype, 'spareMs').mockReturnValue(0)

@@ -87,7 +87,7 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
     ['with', 'app.enableShutdownHooks()', 'SIGTERM'],
     ['without', '', 143],
   ])(
-    'finishes running work on shutdown %s enableShutdownHooks(), and its clients recover',
+    'finishes running work during a shutdown, and its clients recover (%s enableShutdownHooks())',
     async (_, hooks, code) => {
       const own = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets']
       const nest = [...own.map((name) => `${name}@${major}`), `schedule@${schedule}`, 'throttler@6']

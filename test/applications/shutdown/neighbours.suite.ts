@@ -74,7 +74,7 @@ describe('the shutdown waits for', () => {
   })
 
   // Each wait is logged only after 2 s, so one process covers all three cases to save time.
-  it('a handler whose client has disconnected, an upload that is handled by `checkContinue`, and a relayed stream', async () => {
+  it('three kinds of work: a handler whose client has disconnected, an upload that `checkContinue` handles, and a relayed stream', async () => {
     const producer = await start({ app: 'relay' })
     const relay = await start({ app: 'relay' })
     const { child, url } = relay

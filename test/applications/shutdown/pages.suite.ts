@@ -118,7 +118,7 @@ it.each([
 )
 
 it.each(['hearsaySync', 'WebSocketServer'])(
-  "in the WebSocket example that uses %s, a deploy disconnects a client, which then gets the room's messages from the other server",
+  "a deploy disconnects a client of the WebSocket example, and the client then gets its room's messages from the other server (library: %s)",
   async (having) => {
     const { stays, balancer, deploy } = await startPair(blockOf('adapters/crossws.md', having))
     const heard = []

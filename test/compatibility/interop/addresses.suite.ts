@@ -3,7 +3,7 @@ import { clusterTest } from './support/cluster.ts'
 const skip = !(process.platform === 'linux')
 
 clusterTest(
-  'a Go member bound to all addresses works although it replies from another address than the one contacted',
+  'a Go member that is bound to all addresses works even though its replies come from a different address',
   { skip },
   async (cluster) => {
     // To 127.0.0.2 the kernel sends from 127.0.0.1.

@@ -45,7 +45,7 @@ for (const [pinging, answering] of bothWays(ALL)) {
 }
 
 clusterTest(
-  'Go reads the exact metadata of an agent with --no-links, and an agent with links warns',
+  'a Go member sees only the given metadata of an agent that runs with --no-links, and an agent without that flag warns',
   async (cluster) => {
     const go = await cluster.go('go')
     const flags = ['--meta', 'role=db', '--join', go.address]

@@ -15,7 +15,7 @@ const config = {
 const key = (byte) => Buffer.alloc(16, byte).toString('base64')
 
 for (const release of WANTED) {
-  it(`members of memberlist ${release} join, talk, rotate keys, leave and fail`, {
+  it(`the Go test peer for memberlist ${release} can make its members join, exchange messages, rotate keys, leave and fail`, {
     timeout: 60_000,
     skip: !ALL.includes(release),
   }, async () => {

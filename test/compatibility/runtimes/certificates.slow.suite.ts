@@ -122,8 +122,8 @@ describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
   })
 
   it.for([
-    ['refuses the right certificate without its private key', ofOtherKey, false],
-    ['accepts that certificate together with its private key', right, true],
+    ['refuses a peer that has the right certificate but not its private key', ofOtherKey, false],
+    ['accepts a peer that has the right certificate and its private key', right, true],
   ] as const)('%s', async ([, { key }, isLetIn]) => {
     forger ??= buildForger()
     const member = await start(runtime)

@@ -29,7 +29,7 @@ async function readAnswer(cluster) {
   return chunks
 }
 
-it('objects and streams use only processes of the current release, even if the first and last processes to join run 0.2', async () => {
+it('objects and streams are placed only on processes of the current release, even if the oldest and the newest process run hearsay 0.2', async () => {
   const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.2'])])
   const start = (from?: string) =>
     startMember({ host: network.publish(network.hosts(1))[0], checkout: from })

@@ -79,7 +79,7 @@ describe.each(releases)('With data written by release %s,', (release) => {
     expect(await holder.call('tryLock', 'released')).toBeGreaterThan(BigInt(token as string))
   })
 
-  it.concurrent('Lease objects keep their claims, leases and identity', async () => {
+  it.concurrent('Kubernetes Lease objects keep their claims, leases and store identity', async () => {
     const { access, admin } = await startKubernetes('127.0.0.1')
     for (const lease of JSON.parse(read('leases.json'))) {
       await admin('POST', LEASES_PATH, asYoungAsItWas(lease))

@@ -60,19 +60,20 @@ export async function checkFailover(url: string, failOver: () => Promise<unknown
 /** @param engine as messages name it */
 export function testDatabase(engine: string, server: () => LocalServer, sizes = {}) {
   const { increments, batch } = { increments: 1_000, batch: 5_000, ...sizes }
-  describe('as a lease store', () => {
+  describe(`the ${engine} coordinator, as a lease store,`, () => {
     conforms(() => coordinatorAt(server().url, { leaseMs: 5_000 }))
   })
-  describe('keeps the guarantees in the guides', () =>
+  describe(`with the ${engine} coordinator, the guarantees in the guides hold:`, () =>
     keepsPromises(() => coordinatorAt(server().url)))
-  describe('a lease', () => testLeaseLengths(() => server().url))
+  describe(`a lease from the ${engine} coordinator`, () => testLeaseLengths(() => server().url))
   describe('fence()', () => testFence(server))
-  describe("the coordinator's connection", () => testConnection(engine, server, batch))
-  describe('a cluster with this coordinator', () => testCluster(engine, server, increments))
+  describe(`the ${engine} coordinator`, () => testConnection(engine, server, batch))
+  describe(`a cluster that uses the ${engine} coordinator`, () =>
+    testCluster(engine, server, increments))
 }
 
 function testFence(server: () => LocalServer) {
-  it.concurrent('blocks a new holder while its transaction is open, but not a renewal or release', async () => {
+  it.concurrent('keeps a new holder from taking the lease while the fenced transaction is open, but lets the current holder renew or release it', async () => {
     const { leases, others, lease, take, client } = await holding(server().url)
     await client.begin()
     await client.fence(lease)
@@ -101,7 +102,7 @@ function testFence(server: () => LocalServer) {
     await expect(client.fence(lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
   })
 
-  it('ends the transaction of a frozen holder', async () => {
+  it('lets the coordinator end the transaction of a frozen lease holder', async () => {
     await server().limitTransactions?.()
     const { leases, lease, take, client } = await holding(server().url)
     await client.begin()
@@ -147,7 +148,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
     await expect.poll(renew, untilCalm).toEqual(held.map((_, index) => index > 0))
   })
 
-  it('keeps a separate store record for each application and database', async () => {
+  it('keeps a separate identity record for each application and database', async () => {
     const open = async (url: string, app: string) =>
       (await connect(coordinatorAt(url), app)).registry
     const [url, other] = [await server().newDatabase(), await server().newDatabase()]
@@ -180,14 +181,14 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
     await expect.poll(warnings).toContain('also advertises 127.0.0.1:1')
   })
 
-  it('keeps the password out of a dump of its objects', async () => {
+  it('does not reveal the password when its objects are printed with inspect()', async () => {
     const url = server().url.replace(/(:\/\/\w+)@/, '$1:made-up-password@')
     const coordinator = coordinatorAt(url)
     const connection = await connect(coordinator).catch((error: unknown) => error)
     expect(inspect([coordinator, connection], { depth: null })).not.toContain('made-up-password')
   })
 
-  it('lets a script end by itself', async () => {
+  it('does not keep a finished script from exiting', async () => {
     const program = `const cluster = await (await import('hearsay')).joinCluster({ logger: false })
       console.log(await Promise.all([1, 2, 3, 4].map((n) => cluster.lock('lock ' + n, () => n))))`
     const command = [process.execPath, '--input-type=module', '-e', program]
@@ -207,7 +208,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
 }
 
 function testCluster(engine: string, server: () => LocalServer, increments: number) {
-  it('grants nothing while the server is down, keeps its other features working, and recovers', async () => {
+  it('grants no claims or locks while the database is down, keeps its other features working, and recovers afterwards', async () => {
     const app = appAt(server().url)
     const replicas = await Promise.all([1, 2].map((number) => startReplica(number, app)))
     await checkOutage(replicas, engine, async () => {
@@ -216,7 +217,7 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
     })
   })
 
-  it("lets an agent find an application's cluster", async () => {
+  it('can be found by an agent through the coordinator', async () => {
     const app = appAt(server().url)
     const replica = await startReplica(1, app)
     const flags = ['--name', 'agent', '--http', '127.0.0.1:0', '--require-join']
@@ -226,7 +227,7 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
     expect(await agent.stop()).toBe(0)
   })
 
-  it('treats an old snapshot of the database as a different store, although it lists no live process', async () => {
+  it('treats an old snapshot of the database as a different store, even if the snapshot lists no live process', async () => {
     const app = appAt(server().url)
     const old = await startReplica(1, app)
     expect(await winnersOf([old], 'before')).toBe(1)
@@ -244,7 +245,7 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
     )
   })
 
-  it("runs no job twice when the oldest process's database name is pointed at a copy", async () => {
+  it("runs no job twice when the oldest process's database host name is redirected to a copy of the database", async () => {
     const [app, name] = [appAt(server().url), await nameOf(server())]
     const env = { ...app, HEARSAY_COORDINATOR: name.url }
     const oldest = await startReplica(1, env)
@@ -270,9 +271,9 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
     expect([await winnersOf([oldest], 'a'), await winnersOf([both[1]], 'a')]).toEqual([0, 1])
   })
 
-  it(`loses none of ${increments} fenced increments under faults`, () =>
+  it(`loses none of ${increments} counter increments under faults when they are protected by fence()`, () =>
     countUnderFaults(server(), increments))
 
-  it('loses increments under the same faults if fence() is not used', () =>
+  it('loses counter increments under faults when they are not protected by fence()', () =>
     countWithoutFence(server()))
 }

@@ -109,7 +109,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect([(await living.query('COMMIT')).command, warn.mock.calls]).toEqual(['COMMIT', []])
   })
 
-  it('stays open after a live process releases its lease, and is terminated only once it has long been unused and blocks the next holder', async () => {
+  it('stays open after its process releases the lease, and is terminated only if it blocks the next holder and has been unused for a long time', async () => {
     const { app, begin, release, take, warn } = await holding({ hearsay: server.url })
     const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app, warn)
     const names = ['wanted', 'forgotten']
@@ -129,7 +129,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect(warn).toHaveBeenCalledTimes(2)
   })
 
-  it('is terminated if it is still open long after its lease was released, and causes a warning, unless it is in use or has another lease', async () => {
+  it('is terminated with a warning long after its lease was released, unless it is still in use or is also fenced with another lease', async () => {
     const { hold, begin, release, expireAt, ownWarn } = await holding({ hearsay: server.url })
     const [used, holder] = [await begin('used'), await begin('first')]
     await fence(holder, await hold('second'))
@@ -288,7 +288,7 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect(await timeoutOf(client)).toBe('10min')
   })
 
-  it('needs no right to read pg_roles', async () => {
+  it('gets its idle timeout even if the database role may not read pg_roles', async () => {
     const owner = await newDatabaseAt(server.url)
     await sql(
       owner,

@@ -55,8 +55,10 @@ async function proxy(statusFor: (request: IncomingMessage) => number | false, sh
   return `https://${network.gateway}:${(front.address() as AddressInfo).port}`
 }
 
-describe('Kubernetes', () => conforms(() => coordinator({ leaseMs: 5_000 }), 4_000))
-describe('Kubernetes keeps the guarantees in the guides', () => keepsPromises(() => coordinator()))
+describe('the Kubernetes coordinator, as a lease store,', () =>
+  conforms(() => coordinator({ leaseMs: 5_000 }), 4_000))
+describe('with the Kubernetes coordinator, the guarantees in the guides hold:', () =>
+  keepsPromises(() => coordinator()))
 
 it('the Kubernetes coordinator lists the permissions that are missing', async () => {
   await server.admin('POST', ACCOUNTS, { metadata: { name: 'plain' } })
@@ -92,7 +94,7 @@ it('the Kubernetes coordinator backs off from a server that refuses its token, a
   await expect.poll(() => leases.claim(job, never())).toBe(true)
 })
 
-it('the Kubernetes coordinator waits for the Retry-After of an HTTP 429', async () => {
+it('the Kubernetes coordinator waits as long as Retry-After says when it gets an HTTP 429', async () => {
   const times: number[] = []
   const url = await proxy(({ url }) => url === LEASES && times.push(performance.now()) === 1 && 429)
   expect(await firstClaim(coordinator({ url }))).toBe(true)
@@ -124,8 +126,12 @@ it('listing EndpointSlices reads all pages, and starts again after an HTTP 410',
 })
 
 it.each([
-  ['keeps a lease although API servers differ by 12 s', -12_000, false],
-  ['takes a lease that ended a minute ago at the first attempt', -60_000, true],
+  [
+    'does not take over a valid lease when the clocks of two API servers differ by 12 s',
+    -12_000,
+    false,
+  ],
+  ['needs only one attempt to take a lease that expired a minute ago', -60_000, true],
 ])('the Kubernetes coordinator %s', async (_, shiftMs, isTaken) => {
   const app = unique()
   const url = await proxy(() => false, shiftMs)
@@ -135,7 +141,7 @@ it.each([
   expect((await leases.acquire(lock('two'), never()))[0] !== undefined).toBe(isTaken)
 })
 
-it('the Kubernetes coordinator keeps holding a Lease after a controller adds a label to it, and later renewals take only one request', async () => {
+it('the Kubernetes coordinator keeps a Lease after a controller adds a label to it, and needs only one request for each later renewal', async () => {
   const requests: unknown[] = []
   const url = await proxy(
     ({ method, url = '' }) => url.includes('/leases/') && !requests.push(method) && 0,
@@ -234,7 +240,7 @@ it("the Kubernetes coordinator deletes old claims, and keeps recent ones and oth
   expect(await server.admin('GET', LEASES)).toMatch(/"foreign".*recent claim/s)
 })
 
-it('pods form a cluster, are granted no claims or locks while the API server hangs, and recover afterwards', async () => {
+it('pods form a cluster, get no claims or locks while the API server hangs, and recover afterwards', async () => {
   await addSlice('pods', [10, 11].map(addressOf))
   const options = { kubernetes: { ...server.access, leaseMs: 5_000 } }
   const start = (number: number, index: number) =>

@@ -20,7 +20,7 @@ export function testLeaseLengths(url: () => string) {
     },
   )
 
-  it.concurrent('is not shortened by a delayed renewal with an earlier expiry', async () => {
+  it.concurrent('is not shortened when a delayed renewal arrives with an earlier expiry time', async () => {
     const app = unique()
     const { leases } = await connect(coordinatorAt(url(), { leaseMs: 600_000 }), app)
     // Its expiry is the earlier one, like that of a statement that began long ago.

@@ -73,7 +73,7 @@ describe('fence() on PostgreSQL', () => {
     ['Knex', (_, tx, work) => tx.transaction(work)],
     ['Sequelize', (db, transaction, work) => db.transaction({ transaction }, work)],
   ])(
-    'keeps the outer transaction open when it was called in a nested transaction that has since ended (%s)',
+    'keeps the outer transaction open after the nested transaction that called fence() has ended (%s)',
     async (name, nest) => {
       const url = await newDatabase()
       const holding = await holdingWith(libraries[name], folder, url, 2_000)

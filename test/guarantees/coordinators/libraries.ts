@@ -73,7 +73,7 @@ export function testLibraries(
       await expect(inTransaction(fence)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
     })
 
-    it('refuses an old holder whose snapshot still shows its lease', async () => {
+    it("rejects a previous lease holder even if its transaction's snapshot still shows the lease", async () => {
       const { url, inTransaction, send, fence, release, take } = await holding(name)
       const fenced = inTransaction(async (tx) => {
         if (isPostgres(url)) await send(tx, 'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ')

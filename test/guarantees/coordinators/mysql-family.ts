@@ -40,7 +40,7 @@ export function testMysql(flavour: Flavour) {
 
   testDatabase('MySQL', () => server)
 
-  it('fails over when the primary turns read-only, even as a privileged user', async () => {
+  it('the MySQL coordinator fails over when the primary becomes read-only, even if its user is privileged enough to keep writing', async () => {
     const name = await nameOf(server)
     await checkFailover(name.url, async () => {
       await setGlobal('read_only', 'ON')
@@ -50,7 +50,7 @@ export function testMysql(flavour: Flavour) {
     await expect(leases.claim(job, never())).rejects.toThrow('unavailable: the server is read-only')
   })
 
-  it('prints the SQL that a limited user needs', async () => {
+  it('the MySQL coordinator prints the SQL that an administrator must run when its user lacks privileges', async () => {
     const url = await server.newDatabase()
     const limitedUrl = await limitedUser(url)
     const limited = mysql(limitedUrl)
@@ -65,7 +65,7 @@ export function testMysql(flavour: Flavour) {
     await expect(firstClaim(limited)).rejects.toThrow(/may not use .* GRANT .* TO `\w+`@`%`;$/)
   })
 
-  it('warns about an idle fenced transaction that it may not end, because it belongs to another user', async () => {
+  it('the MySQL coordinator warns when it may not end an idle fenced transaction because the transaction belongs to another user', async () => {
     const [url, warn] = [await server.newDatabase(), vi.fn()]
     const limitedUrl = await limitedUser(url)
     await server.sql(`${schemaSql} GRANT ALL ON * TO ${new URL(limitedUrl).username}`, url)
@@ -81,7 +81,7 @@ export function testMysql(flavour: Flavour) {
     await expect.poll(warnings).toContain(`End it with: KILL ${connection.threadId}.`)
   })
 
-  it('closes no connection whose fenced transaction has ended', async () => {
+  it("the MySQL coordinator does not kill a connection after that connection's fenced transaction has ended", async () => {
     const { leases, lease, take, client } = await holding(server.url)
     const frozen = await createConnection(server.url)
     defer(() => frozen.on('error', () => undefined).destroy())
@@ -95,7 +95,7 @@ export function testMysql(flavour: Flavour) {
     await expect(client.begin()).resolves.toBeDefined()
   })
 
-  it('ends a fenced transaction whose client stops reading, and warns about one that is busy', async () => {
+  it('when a lease expires, the MySQL coordinator ends its fenced transaction if the client has stopped reading, but only warns if a statement is still running', async () => {
     const [url, app, warn] = [await server.newDatabase(), unique(), vi.fn()]
     const { leases, discovery } = await connect(mysql(url, { leaseMs: 1_000 }), app, warn)
     const { leases: patient } = await connect(mysql(url, { leaseMs: 600_000 }), app)
@@ -133,7 +133,7 @@ export function testMysql(flavour: Flavour) {
   })
 
   it.each(['query', 'execute'])(
-    'fence() distinguishes an open transaction from one transaction per call, using %s',
+    'fence() accepts an open transaction, but rejects a client that runs each call in its own transaction (driver method: %s)',
     async (method) => {
       const [{ lease }, connection] = [
         await holding(server.url),
@@ -150,7 +150,7 @@ export function testMysql(flavour: Flavour) {
     },
   )
 
-  it('fence() verifies the transaction of a client that prepares every statement and has a hook', async () => {
+  it('fence() still detects whether a transaction is open when the client prepares every statement and runs a hook before each one', async () => {
     const { leases, lease, take } = await holding(server.url)
     const connection = await createConnection(server.url)
     defer(() => connection.destroy())
@@ -172,7 +172,7 @@ export function testMysql(flavour: Flavour) {
     await expect(fence(client, lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
   })
 
-  it('warns of a process of the same application in another database', async () => {
+  it('the MySQL coordinator warns when a process of the same application uses another database on the server', async () => {
     const [app, warn] = [unique(), vi.fn()]
     // hearsay reads only the first databases, and other tests leave many.
     await server.sql('CREATE DATABASE a0')
@@ -182,7 +182,7 @@ export function testMysql(flavour: Flavour) {
     await expect.poll(() => warn.mock.calls.join()).toContain('database `a0` has live processes')
   })
 
-  it('refuses to fence on a pool', async () => {
+  it('fence() rejects a connection pool', async () => {
     const [{ lease }, pool] = [await holding(server.url), createPool(server.url)]
     defer(() => pool.end())
     await expect(fence(pool, lease)).rejects.toThrow('not a pool')
@@ -192,16 +192,23 @@ export function testMysql(flavour: Flavour) {
     ['admin@', 'admin:mistyped@', /these settings: .*(Access denied|RSA public key)/],
     ['/shop', '/shpo', /these settings: Unknown database 'shpo'\.$/],
     ['/shop', '/shop?ssl-mode=VERIFY_IDENTITY', /these settings: .*(certificate|secure conn)/],
-  ])('rejects a URL in which %s is replaced by %s', async (right, wrong, reason) => {
-    const error = await firstClaim(mysql(server.url.replace(right, wrong))).catch((e: unknown) => e)
-    expect(String(error)).toMatch(reason)
-    expect(inspect(error)).not.toContain('mistyped')
-  })
+  ])(
+    'the MySQL coordinator rejects a URL in which %s is replaced by %s',
+    async (right, wrong, reason) => {
+      const error = await firstClaim(mysql(server.url.replace(right, wrong))).catch(
+        (e: unknown) => e,
+      )
+      expect(String(error)).toMatch(reason)
+      expect(inspect(error)).not.toContain('mistyped')
+    },
+  )
 
-  describe.runIf(flavour === 'MySQL')('with TLS', () => testTls(() => server))
+  describe.runIf(flavour === 'MySQL')('on a server that supports TLS, the MySQL coordinator', () =>
+    testTls(() => server),
+  )
 
   it.runIf(flavour === 'MariaDB')(
-    'aborts no login when it prefers TLS and the server has none',
+    'the MySQL coordinator logs in without an aborted connection when the URL prefers TLS and the server does not support it',
     async () => {
       const broken = () => server.sql("SHOW GLOBAL STATUS LIKE 'Aborted_connects'")
       const before = await broken()
@@ -210,7 +217,7 @@ export function testMysql(flavour: Flavour) {
     },
   )
 
-  it('backs off from a server that is down or refuses the login, and logs both', async () => {
+  it('the MySQL coordinator backs off when the server is down or refuses the login, and logs both problems', async () => {
     const url = await limitedUser(await server.newDatabase())
     const { username, pathname } = new URL(url)
     await server.sql(`GRANT ALL ON ${pathname.slice(1)}.* TO ${username}`)
@@ -221,11 +228,11 @@ export function testMysql(flavour: Flavour) {
   })
 
   it.runIf(flavour === 'MySQL')(
-    'keeps its tables through a drizzle-kit push, or warns that they were dropped',
+    "the MySQL coordinator's tables survive a drizzle-kit push, or the coordinator warns that they were dropped",
     async () => checkDrizzlePush('mysql', await server.newDatabase()),
   )
 
-  it("works whatever the server's defaults and the application's options are", async () => {
+  it('the MySQL coordinator works with unusual server defaults and unusual driver options', async () => {
     await setGlobal('time_zone', "'+13:00'")
     await setGlobal('sql_mode', "'ANSI,NO_BACKSLASH_ESCAPES'")
     await setGlobal('autocommit', '0')
@@ -241,14 +248,14 @@ export function testMysql(flavour: Flavour) {
     expect(await leases.renew([{ ...job, token: 0n, ...grant }], never())).toEqual([true])
   })
 
-  it('warns if commits are not durable', async () => {
+  it('the MySQL coordinator warns if commits are not durable', async () => {
     const warn = vi.fn()
     await setGlobal('innodb_flush_log_at_trx_commit', '2')
     await (await connect(mysql(server.url), unique(), warn)).leases.claim(job, never())
     expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('trx_commit = 2'))
   })
 
-  it('uses at most four connections, renews while claims are blocked, and leaves no statement running', async () => {
+  it('the MySQL coordinator uses at most four connections, renews leases while claims are blocked, and leaves no statement running after it closes', async () => {
     const url = await server.newDatabase()
     const connection = await connect(mysql(url, { leaseMs: 600_000 }))
     const [grant] = await connection.leases.acquire([job], never())
@@ -271,7 +278,7 @@ export function testMysql(flavour: Flavour) {
     await expect.poll(() => sessions('TRUE')).toEqual([])
   })
 
-  it('works for a user that is limited to one connection', async () => {
+  it('the MySQL coordinator works when its user is limited to one connection', async () => {
     const url = await limitedUser(await server.newDatabase())
     const { username, pathname } = new URL(url)
     await server.sql(`GRANT ALL ON ${pathname.slice(1)}.* TO ${username};
@@ -281,7 +288,7 @@ export function testMysql(flavour: Flavour) {
     expect(await Promise.all(claims)).toEqual([true, true, true, true])
   })
 
-  it('locks no lease that is in use while it sweeps', async () => {
+  it("the MySQL coordinator's cleanup of old rows does not lock the row of a recently used lease", async () => {
     const url = await server.newDatabase()
     const { leases, lease, take } = await holding(url)
     await leases.release(lease, never())
@@ -295,7 +302,7 @@ export function testMysql(flavour: Flavour) {
     expect(await take()).toBeDefined()
   })
 
-  it('sweeps old rows, and tokens still grow if the clock was set back', async () => {
+  it('the MySQL coordinator deletes old rows, and fencing tokens still grow if the clock was set back', async () => {
     const url = await server.newDatabase()
     const { leases: earlier, discovery } = await connect(mysql(url), 'shop')
     const names = Array.from({ length: 2_500 }, (_, n) => ({ name: `${n}`, holder: 'one' }))

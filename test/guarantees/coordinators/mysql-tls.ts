@@ -75,7 +75,7 @@ export function testTls(server: () => LocalMysql) {
   }
 
   it.each(['', '?ssl-mode=PREFERRED', '?ssl-mode=REQUIRED'])(
-    'logs in over TLS with "%s", and still lets the process end',
+    'logs in over TLS, and leaves no socket that keeps the process alive (URL query: "%s")',
     async (query) => {
       const url = (await newUser('REQUIRE SSL')) + query
       const sockets = () =>
@@ -86,7 +86,7 @@ export function testTls(server: () => LocalMysql) {
     },
   )
 
-  it('stays without TLS if the URL disables it, or pins the key for the password', async () => {
+  it("does not use TLS if the URL disables it or provides the server's public key", async () => {
     const url = await newUser('REQUIRE SSL')
     const [{ Value }] = await server().sql(
       "SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'",
@@ -104,7 +104,7 @@ export function testTls(server: () => LocalMysql) {
   })
 
   it.each(['current', '3.11.5'])(
-    'checks the certificate against an IP address, with mysql2 %s',
+    "verifies the server's certificate when the URL's host is an IP address (mysql2 version: %s)",
     async (version) => {
       const from =
         version === 'current'
@@ -122,16 +122,19 @@ export function testTls(server: () => LocalMysql) {
     },
   )
 
-  it('accepts a certificate for localhost at a loopback address', async () => {
+  it('accepts a certificate for localhost when it connects to a loopback address', async () => {
     await certify('DNS:localhost')
     expect(await firstClaim(mysql((await throughProxy(server().url, false)) + verified))).toBe(true)
   })
 
-  it.each(['ca.pem', 'prisma/ca.pem'])("finds Prisma's sslcert=%s", async (file) => {
-    await certify(`IP:${network.gateway}`)
-    const before = process.cwd()
-    defer(() => process.chdir(before))
-    process.chdir(folder)
-    expect(await firstClaim(mysql(`${server().url}?sslaccept=strict&sslcert=${file}`))).toBe(true)
-  })
+  it.each(['ca.pem', 'prisma/ca.pem'])(
+    "finds the certificate file that Prisma's URL parameter sslcert=%s names",
+    async (file) => {
+      await certify(`IP:${network.gateway}`)
+      const before = process.cwd()
+      defer(() => process.chdir(before))
+      process.chdir(folder)
+      expect(await firstClaim(mysql(`${server().url}?sslaccept=strict&sslcert=${file}`))).toBe(true)
+    },
+  )
 }

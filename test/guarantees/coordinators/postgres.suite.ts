@@ -202,7 +202,7 @@ it('the PostgreSQL coordinator gives each schema and each copy of a database an 
   for (const each of others) expect((await recordAt(each))?.id).not.toBe(record?.id)
 })
 
-it("the PostgreSQL coordinator stays in its schema but warns when the URL has Prisma's schema parameter or another schema has hearsay tables", async () => {
+it("the PostgreSQL coordinator warns, and keeps its own schema, when Prisma's `schema` parameter names another schema or another schema has hearsay tables", async () => {
   const url = urlAt(server.port, await newDatabase())
   const warningsWith = async (query: string) => {
     const warn = vi.fn()
@@ -324,7 +324,7 @@ it.each([
   [true, 'REVOKE SELECT ON pg_locks FROM PUBLIC'],
   [true, 'REVOKE EXECUTE ON FUNCTION pg_lock_status FROM PUBLIC'],
 ])(
-  'when no transaction is fenced, a member lookup scans the lease table only if it cannot read pg_locks (scans: %s, setup: %s)',
+  'when no transaction is fenced, a member lookup skips scanning the lease table unless the database role may not read pg_locks (scans: %s, setup: %s)',
   async (scans, setup) => {
     const database = await newDatabase()
     const url = urlAt(server.port, database)

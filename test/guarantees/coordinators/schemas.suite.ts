@@ -64,7 +64,7 @@ describe("when a connection pooler passes on another client's session settings, 
     expect(first.warnings()).toMatch(/ignores the search path .* schema tenant\./)
   })
 
-  it('does not create the tables in the schema of a role from SET ROLE', async () => {
+  it('does not create its tables in the schema of a role that the other client chose with SET ROLE', async () => {
     const { pooled } = await newDatabase('CREATE ROLE tenant SUPERUSER')
     await sql(pooled, 'SET ROLE tenant')
     expect((await start(pooled)).schema).toBe('public')
@@ -165,7 +165,7 @@ it('claims stay valid while the tables are moved to another schema as the guide 
   expect(await moved.leases.claim(rival, never())).toBe(false)
 })
 
-it("the PostgreSQL coordinator's error names a full connection pooler as the likely cause, even in a process that starts while the pooler is full", async () => {
+it("the PostgreSQL coordinator's error suggests that the connection pooler is full, even if it was already full when the process started", async () => {
   const { pooled } = await newDatabase()
   const running = await start(pooled)
   const client = await openClient(pooled)

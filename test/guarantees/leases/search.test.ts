@@ -12,7 +12,7 @@ it.each(scenarios)('no single fault breaks a claim or lock guarantee when $name'
   expect([counterexample, schedules > 50]).toEqual([undefined, true])
 })
 
-it('during a recovery from lost acceptors, a late vote from the previous epoch cannot win a claim for a process that has already reported its state', () => {
+it('a process that has reported its state for a recovery from lost acceptors ignores late votes from the previous epoch, so no claim is won twice', () => {
   const scenario = scenarios.find(({ name }) => name.includes('of five'))
   const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
   const schedule = [at(51, 'delay of 3 s'), at(75, 'stall of 3 s')]

@@ -27,14 +27,14 @@ it.each([
   [2_000, 300],
   [100_000, 12_000],
 ])(
-  'a test run over %i seeds fails if %i of them hit a tolerated violation that normally occurs in only one seed in twenty',
+  'a simulation of %i seeds fails if %i of them show a tolerated violation whose usual rate is one seed in twenty',
   (seeds, users) => {
     expect(tallyOf(seeds, users).excessive).toEqual(['claimInSplit'])
   },
 )
 
 it.each([1, 60, 300, 2_000])(
-  'the limits on tolerated violations do not fail a test run over %i seeds by chance, even if they were derived from only 200 seeds',
+  'a simulation of %i seeds does not exceed the limits on tolerated violations by chance, even if the limits come from only 200 seeds',
   (seeds) => {
     const draws = new Generator(seeds, 'ceilings')
     for (const share of [0.002, 0.02, 0.1, 0.4]) {
@@ -48,7 +48,7 @@ it.each([1, 60, 300, 2_000])(
   },
 )
 
-it('the number of tolerated violations that one seed may have grows with the number of processes that it simulates', () => {
+it('a seed that simulates more processes may have more tolerated violations', () => {
   expect(excessesOfSeed([['claimInSplit', 600]], 3, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 30, usual)).toEqual([])
   expect(excessesOfSeed([['claimInSplit', 601]], 3, usual)).toEqual([
@@ -57,7 +57,7 @@ it('the number of tolerated violations that one seed may have grows with the num
 })
 
 it.each(Object.entries(usualExcuses))(
-  'a test run fails if all of its 60 seeds hit the same kind of tolerated violation: %s',
+  'a simulation fails if a normally tolerated violation occurs in all 60 seeds (simulation: %s)',
   (_, real) => {
     const names = Object.keys(EXCUSES)
     const counts = names.map((name) => [name, 1])
@@ -68,7 +68,7 @@ it.each(Object.entries(usualExcuses))(
   },
 )
 
-it('a test run fails when every process wins every claim, because the tolerated violations add up to more than their limit', async () => {
+it('a simulation fails if a bug lets every process win every claim, even when each single violation would be tolerated', async () => {
   const { start } = Fleet.prototype
   vi.spyOn(Fleet.prototype, 'start').mockImplementation(function (...given) {
     const replica = start.apply(this, given)

@@ -81,7 +81,7 @@ describe('randomly generated deployment simulations', () => {
     expect(await runSeed(2)).toEqual({ ...(await runSeed(2)), violations: [] })
   })
 
-  it('fail every checker when the features are sabotaged', async () => {
+  it('report a violation for each feature when the features are deliberately broken', async () => {
     const { start } = Deployment.prototype
     vi.spyOn(Deployment.prototype, 'start').mockImplementation(function (...given) {
       const process = start.apply(this, given)

@@ -52,7 +52,7 @@ async function remove(how: 'stop first' | 'overlap' | 'overlap in an outage' | '
 
 describe('when a deploy removes the coordinator, the checker', () => {
   it.each(['stop first', 'overlap in an outage'])(
-    'tolerates a new process as a second winner if the database has no record of the removal (scenario: %s)',
+    'tolerates that a new process wins a claim or lease a second time if the database has no record of the removal (scenario: %s)',
     async (how) => {
       const { fleet, start, voter, judge } = await remove(how)
       fleet.world.partition([voter.process])
@@ -63,20 +63,20 @@ describe('when a deploy removes the coordinator, the checker', () => {
   )
 
   it.each(['overlap', 'never used'])(
-    'does not tolerate a new process as a second winner in the scenario "%s"',
+    'reports a violation if a new process wins a claim or lease a second time and the database is not out of date (scenario: %s)',
     async (how) => {
       const { start, voter, judge } = await remove(how)
       expect(judge(await start(true, 0), voter)).toEqual(NONE)
     },
   )
 
-  it('does not tolerate two winners if a process noticed the removal but silently left the database marked as in use', async () => {
+  it('reports two winners as a violation if a process noticed the removal but neither recorded it in the database nor warned', async () => {
     const { start, voter, judge, setMark } = await remove('overlap')
     setMark(true)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
   })
 
-  it('does not tolerate two winners if the coordinator is added again with an empty database', async () => {
+  it('reports two winners as a violation if the coordinator is added again with an empty database', async () => {
     const { start, voter, judge, setMark } = await remove('stop first')
     setMark(false)
     expect(judge(await start(true, 0), voter)).toEqual(NONE)
@@ -91,7 +91,7 @@ describe('when a deploy removes the coordinator, the checker', () => {
     expect(judge(otherVoter, voter)).toEqual(NONE)
   })
 
-  it('stops tolerating two claim winners once the new process meets a peer that has no coordinator, and two lease holders one lease duration later', async () => {
+  it('reports two claim winners as soon as the new process has met a peer without a coordinator, but tolerates two lease holders for one more lease duration', async () => {
     const { fleet, start, voter, judge } = await remove('stop first')
     const newcomer = await start(true, 3_000)
     expect(judge(newcomer, voter)).toEqual(NONE)

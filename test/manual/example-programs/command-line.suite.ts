@@ -30,7 +30,7 @@ it('an example reports an unknown option, and shows its usage', async () => {
   expect(text).not.toMatch(/^ +at /m)
 })
 
-it('an example says in one line that a port is taken or invalid, and how to choose another', async () => {
+it('an example prints a one-line error if its port is taken or invalid, and says how to choose another port', async () => {
   const taken = createServer().listen(4_001, '127.0.0.1')
   defer(() => void taken.close())
   await once(taken, 'listening')

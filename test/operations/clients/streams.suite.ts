@@ -54,7 +54,7 @@ it.each([
   ['events', (agent) => setMeta(agent, 'a'), { event: 'update' }],
   ['sub news', publish, { event: 'gap', reason: 'reconnected' }],
 ])(
-  '`%s` reports what happened while it was disconnected, even if it had received no event before',
+  '`%s` reports what happened while it was disconnected, even if the connection broke before its first event',
   async (line, act, wanted) => {
     const agent = await startAgent()
     await put(agent, 'earlier')
@@ -78,7 +78,7 @@ it("`kv watch` shows a write that was made during its agent's restart, even if t
   expect(command.events).toMatchObject([{ type: 'reset' }, { type: 'put', last: true }])
 })
 
-it('`kv watch` misses no write when it is disconnected before its first event from an agent of the previous release', async () => {
+it('`kv watch` misses no write if its connection breaks before the first event, even when the agent runs the previous release', async () => {
   const agent = await startAgent([], { hearsay: await lastRelease() })
   const { command, proxy } = await follow(agent, ['kv', 'watch'])
   await proxy.interruptDuring(() => put(agent, 'a'))

@@ -172,7 +172,7 @@ it('the example keeps serving and runs nothing twice when a pod is killed', asyn
   })
 })
 
-it('the example keeps serving and runs nothing twice when the node with two of three agents is cut off', async () => {
+it('the example keeps serving and runs nothing twice when a node that hosts two of the three agents is cut off', async () => {
   await expectSpread()
   const [, node] = (await workloads[0].pods()).map((pod) => pod.node).sort()
   const split = splitBy((pod) => pod.node === node)

@@ -55,7 +55,7 @@ async function follow(heading, cwd, hosts = {}) {
   }
 }
 
-it("the manual's commands back up a store, undo a deletion, open a copy and move the keys", async () => {
+it('the commands in the manual can back up a store, undo a deletion, inspect a backup and move the keys to a new cluster', async () => {
   const [folder, key] = [temporaryFolder(), newKey()]
   const a = await startAgent(['--label', 'production', '--http', '127.0.0.1:4001'], key)
   const flags = ['--label', 'production', '--join', a.gossip, '--data-dir', join(folder, 'backup')]
@@ -127,7 +127,7 @@ it('when all agents crash and only one restarts, `kv export` fails with instruct
   expect(after).toEqual({ exitCode: 0, stderr: expect.stringContaining('Exported 1 key') })
 })
 
-it('`kv export` works after a restart on the agent that stopped last, but fails on an agent that stopped earlier', async () => {
+it('after a restart, `kv export` works on the agent that was the last to stop, but fails on an agent that stopped earlier', async () => {
   const [last, earlier] = [0, 1].map(() => ['--data-dir', temporaryFolder()])
   const a = await startAgent(last)
   const b = await startAgent([...earlier, '--join', a.gossip])

@@ -59,7 +59,7 @@ it.for([
   [3, 'on disk', readKey],
   [2, 'in memory', readAsInGo],
 ])(
-  'a rolling restart loses no write when clients send round-robin requests to %i agents that store keys %s',
+  'a rolling restart loses no write while clients send requests to %i agents in turn (keys are stored %s)',
   async ([size, where, read]) => {
     const addresses = Array.from({ length: size }, (_, index) => `127.0.0.1:${7_950 + index}`)
     const disks = addresses.map(() =>

@@ -12,7 +12,7 @@ import { next, Servers } from '../adapters/socket.io-servers.ts'
 // member that HEARSAY_NAME names, which is the old one except while a new adapter is made.
 
 describe.each(Object.entries(RELEASES))(
-  'In a cluster with release %s,',
+  'In a cluster that mixes the current code with release %s,',
   async (_version, commit) => {
     const release = await buildRelease(commit)
     const requireOld = createRequire(join(release, 'packages/toolkit/package.json'))
@@ -69,7 +69,7 @@ describe.each(Object.entries(RELEASES))(
       }
     })
 
-    it('GraphQL subscribers receive publishes from both releases', async () => {
+    it('GraphQL subscribers receive the events that either release publishes', async () => {
       const pairs = await bothWays(
         'graphql-subscriptions',
         ({ HearsayPubSub }) => new HearsayPubSub(),
@@ -84,7 +84,7 @@ describe.each(Object.entries(RELEASES))(
       }
     })
 
-    it('cacheable shares values', async () => {
+    it('cacheable shares cached values between the releases', async () => {
       const pairs = await bothWays('cacheable', ({ inStep }) => inStep(new Cacheable()))
       for (const [index, [from, to]] of pairs.entries()) {
         await arrives(
@@ -94,7 +94,7 @@ describe.each(Object.entries(RELEASES))(
       }
     })
 
-    it('bentocache shares deletions', async () => {
+    it('bentocache shares deletions between the releases', async () => {
       const pairs = await bothWays('bentocache', ({ hearsayBusDriver }, cluster) => {
         const all = bentostore().useL1Layer(memoryDriver()).useBus(hearsayBusDriver({ cluster }))
         return new BentoCache({ default: 'all', stores: { all } })
@@ -110,7 +110,7 @@ describe.each(Object.entries(RELEASES))(
       }
     })
 
-    it('rate limiters count together, and a rollback keeps the counts', async () => {
+    it('rate limiters share their counts, and keep them through a rollback', async () => {
       const pairs = await bothWays(
         'rate-limiter-flexible',
         ({ RateLimiterHearsay }, cluster) =>

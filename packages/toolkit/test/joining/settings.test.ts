@@ -55,7 +55,7 @@ describe('automatic discovery', () => {
     expect(discovery).toMatchObject({ by: 'addresses', addresses })
   })
 
-  it('searches this machine by default, and is off in a test or a build', () => {
+  it('searches this machine by default, and is turned off during a test or a build', () => {
     expect(settings().discovery.by).toBe('machine')
     for (const environment of [
       { VITEST: 'true' },
@@ -75,7 +75,7 @@ describe('automatic discovery', () => {
     ['FUNCTIONS_WORKER_RUNTIME', 'join: []'],
     ['AWS_LAMBDA_FUNCTION_NAME', 'join: []'],
   ])(
-    'throws an error with advice on a hosting platform that does not list its replicas: %s',
+    'throws an error with advice if the hosting platform offers no list of replicas (platform detected by %s)',
     (variable, advice) => {
       expect(() => settings({}, { [variable]: '1' })).toThrow(advice)
       expect(settings({ join: ['10.0.0.1'], key }, { [variable]: '1' }).discovery.by).toBe(
@@ -159,7 +159,7 @@ describe('environment variables', () => {
   )
 
   it.each([{ key: 'YWJj' }, { key: '' }, { key: [] }, { key: ['no base64!'] }])(
-    'cause ERR_KEY if they contain an invalid gossip key, as do the options %j',
+    'cause ERR_KEY if they contain an invalid gossip key, and the options %j cause the same error',
     (options) => {
       const code = expect.objectContaining({ code: 'ERR_KEY' }) as Error
       expect(() => settings(options)).toThrow(code)

@@ -10,13 +10,13 @@ async function afterReplacement(deployment, options) {
   old.powerOff()
 }
 
-describe('Out-of-date DNS', () => {
+describe('When DNS is out of date,', () => {
   test.each([
     ['lists a dead address', undefined, 10_500],
     ['does not know the name', 'ENOTFOUND', 6_500],
     ['does not answer', 'ETIMEOUT', 10_500],
   ])(
-    "does not keep processes from becoming ready when it %s, because they rely on the coordinator's list of processes",
+    "processes become ready by using the coordinator's list of processes, even if DNS %s",
     { tags: 'slow' },
     async (_, failure, readyMs) => {
       await using deployment = new Deployment(1)
@@ -31,7 +31,7 @@ describe('Out-of-date DNS', () => {
     },
   )
 
-  test('makes a process without a coordinator wait, and warn that the processes listed in DNS may have ended', async () => {
+  test('a process that has no coordinator waits, and warns that the processes listed in DNS may have ended', async () => {
     await using deployment = new Deployment(1)
     await afterReplacement(deployment, {})
     const { cluster, warnings } = deployment.start()
@@ -41,7 +41,7 @@ describe('Out-of-date DNS', () => {
   })
 })
 
-describe("A new process does not treat the coordinator's list of processes as enough to become ready", () => {
+describe("A new process that has read the coordinator's list of processes still does not become ready", () => {
   test('while another process may be running without the coordinator', async () => {
     await using deployment = new Deployment(1)
     deployment.partition([await deployment.join()])
@@ -51,7 +51,7 @@ describe("A new process does not treat the coordinator's list of processes as en
   })
 
   test.each([5_000, 15_000])(
-    'while a DNS lookup is pending (for %i ms) and may still find the only process that has the replicated maps',
+    'while a slow DNS lookup (%i ms) may still find the only process that has the replicated maps',
     { tags: 'slow' },
     async (delayMs) => {
       await using deployment = new Deployment(1)

@@ -79,7 +79,7 @@ describe('publish() in a process that has just started', () => {
   }
 
   it.each([1, 2])(
-    'includes a subscriber in the receiver count even if its event loop is blocked, and warns that the count may be too high (%i peers)',
+    'counts a subscriber whose event loop is blocked as a receiver, and warns that the count may be too high (%i peers)',
     async (count) => {
       const { world, all, heard } = await start(count)
       all[0].block(12_000)

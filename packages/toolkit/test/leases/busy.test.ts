@@ -119,7 +119,7 @@ describe('a lease holder', () => {
     [3, 0, 1],
     [3, 1, 0],
   ])(
-    'keeps its lock, and waits at most about 10 s for a claim, when another process is blocked (%i processes, process %i blocked)',
+    'keeps its lock while another process is blocked, and waits at most about 10 s if it makes a claim meanwhile (%i processes, process %i blocked)',
     { tags: 'simulation' },
     async (count, blocked, index) => {
       const { world, all } = await deploy(count)

@@ -75,7 +75,7 @@ describe('a claim never has two winners', () => {
     expect(await winners(all, 'report', { ttlMs: 20_000 })).toBe(1)
   })
 
-  it('when the link ports of all processes are closed, a problem that health() reports', {
+  it("when every process's port for peer links is closed, and health() reports that problem", {
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
@@ -153,7 +153,7 @@ describe('a claim stays taken', () => {
     expect([await winners([all[4]], 'report'), await winners([all[4]], 'new')]).toEqual([0, 1])
   })
 
-  it('when the only process that has a copy of it leaves during a short link outage', async () => {
+  it('when the links are briefly down and the only process that has a copy of the claim leaves', async () => {
     const { world, all } = await deploy(2)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
     all[0].machine.resetConnections()
@@ -163,7 +163,7 @@ describe('a claim stays taken', () => {
     expect(await winners([all[1]], 'report')).toBe(0)
   })
 
-  it('when all processes that have a copy of it leave together during a short link outage', {
+  it('when the links are briefly down and all processes that have a copy of the claim leave together', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)

@@ -97,7 +97,7 @@ it('two idle processes with 100 singletons send the coordinator less than one qu
   expect(state.queries).toBeLessThan(30)
 })
 
-it('a process retries a lock release after a short coordinator outage, and reports a long outage even when it is idle', async () => {
+it('a process retries a lock release after a short coordinator outage, and reports a long outage even if the process is idle', async () => {
   const { world } = await deploy(0)
   const { coordinator, state } = engineIn(world)
   const one = await world.join({ coordinator })

@@ -61,7 +61,7 @@ describe('a restored copy of the coordinator database', () => {
     expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
   })
 
-  it('does not let a claim be won twice when a second copy is also in use and all processes that used the original database have left', async () => {
+  it('does not let a claim be won twice when the processes are split between two copies and none uses the original database any more', async () => {
     const { world, original, copy } = await inUse()
     const old = await world.join({ coordinator: original })
     const join = [old.machine.host]

@@ -33,7 +33,7 @@ async function withNamesake({ world, all }, options = {}) {
   return { paused, holder, leases, goodbyes }
 }
 
-describe('a running process that gossip wrongly reports as having left (the leave announcement came from an earlier process with the same name)', () => {
+describe('when gossip wrongly reports that a running process has left, because an earlier process had the same name, the running process', () => {
   const links = ['intact', 'cut before', 'reset after']
   it.each(links.flatMap((link) => [0, 1].map((waiter) => ({ link, waiter }))))(
     'does not lose its lock to a waiting process (links: $link, waiting process: $waiter)',
@@ -55,7 +55,7 @@ describe('a running process that gossip wrongly reports as having left (the leav
     },
   )
 
-  it('does not cause a lock or a claim to be granted twice when it is the leader of a two-process cluster, even if its links are cut', {
+  it('does not let a lock or a claim be granted twice if it leads a two-process cluster, even if its links are cut', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -101,7 +101,9 @@ describe('a running process that gossip wrongly reports as having left (the leav
     expect(recoveriesOf(other)).toEqual([])
   })
 
-  it('counts towards `minimum` again afterwards', { tags: 'simulation' }, async () => {
+  it('counts towards `minimum` again after it has refuted the report', {
+    tags: 'simulation',
+  }, async () => {
     const options = { minimum: 2 }
     const { world, all } = await deploy(4, options)
     const { paused, holder, goodbyes } = await withNamesake({ world, all }, options)
@@ -171,7 +173,7 @@ describe('a lease holder that exits', () => {
     ['the peers', deploy],
     ['a coordinator', deployWithCoordinator],
   ])(
-    'keeps a lock granted by %s until the process has ended, even if the network resets its link before that',
+    'keeps its lock until its process has really ended, even if the network resets its link earlier (lock granted by %s)',
     { tags: 'simulation' },
     async (_, start) => {
       const { world, all } = await start(3)
@@ -187,7 +189,7 @@ describe('a lease holder that exits', () => {
     },
   )
 
-  it('frees its lock even if a new process with the same name and address answers a late ping', {
+  it('frees its lock promptly, even if a new process takes its name and address before the peers have noticed the exit', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3, { leaseMs: 60_000 })
@@ -244,13 +246,13 @@ describe('a lease holder that exits', () => {
 
   it.each([
     [
-      'frees its lock once the others notice its end, even if they notice it late',
+      'frees its lock once the other processes notice the exit, even if they notice it late',
       1_000,
       2_000,
       3_000,
     ],
     [
-      'keeps its lock until the lease expires if the others never notice its end',
+      'keeps its lock until the lease expires if the other processes never notice the exit',
       60_000,
       5_000,
       7_500,

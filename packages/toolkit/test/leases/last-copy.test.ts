@@ -54,7 +54,7 @@ describe.each(['addresses', 'DNS'])(
   },
 )
 
-it('A new process whose connections are briefly refused receives the existing claims, even if it has the address of a process that just left', {
+it('A new process receives the existing claims even if its connections are briefly refused and it reuses the address of a process that just left', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(0)
@@ -83,7 +83,7 @@ it('The last process logs no warning when it leaves long after SIGTERM and its p
   expect(last.warnings).toEqual([])
 })
 
-describe('Before the last process leaves, it waits for a new process to take over its state. This wait', () => {
+describe('The last process of a cluster, which waits for a new process to take over its state before it leaves,', () => {
   async function lastOf(world, options, hasClaim = true) {
     const [first, last] = await start(world, 2, options)
     if (hasClaim) expect(await winners([last], 'job')).toBe(1)
@@ -92,7 +92,7 @@ describe('Before the last process leaves, it waits for a new process to take ove
     return last
   }
 
-  it('ends after 7 s without a warning if no process appears', async () => {
+  it('stops waiting after 7 s, without a warning, if no process appears', async () => {
     const { world } = await deploy(0)
     const last = await lastOf(world, { join: listOf(2) })
     const tookMs = await timeToStop(world, [last])
@@ -101,7 +101,7 @@ describe('Before the last process leaves, it waits for a new process to take ove
     expect(last.warnings).toEqual([])
   })
 
-  it('ends at drainTimeoutMs if that is shorter', async () => {
+  it('stops waiting after drainTimeoutMs if that timeout is shorter than the usual wait', async () => {
     const { world } = await deploy(0)
     const last = await lastOf(world, { join: listOf(2), drainTimeoutMs: 2_000 })
     const startedAt = world.now
@@ -110,7 +110,9 @@ describe('Before the last process leaves, it waits for a new process to take ove
     expect(world.now - startedAt).toBeLessThan(3_500)
   })
 
-  it('is skipped once the claims have moved to a coordinator', { tags: 'simulation' }, async () => {
+  it('skips the wait once the claims have moved to a coordinator', {
+    tags: 'simulation',
+  }, async () => {
     const { world } = await deploy(0)
     const [old] = await start(world, 1, { join: listOf(2) })
     expect(await winners([old], 'job')).toBe(1)
@@ -125,17 +127,17 @@ describe('Before the last process leaves, it waits for a new process to take ove
     ['there is no claim', () => ({ join: listOf(2) }), false],
     ['discovery lists no other process', () => ({}), true],
     [
-      'a coordinator decides',
+      'a coordinator decides the claims',
       (world) => ({ join: listOf(2), coordinator: world.coordinator() }),
       true,
     ],
-  ])('is skipped if %s', async (_, optionsIn, hasClaim) => {
+  ])('skips the wait if %s', async (_, optionsIn, hasClaim) => {
     const { world } = await deploy(0)
     const last = await lastOf(world, optionsIn(world), hasClaim)
     expect(await timeToStop(world, [last])).toBeLessThan(2_000)
   })
 
-  it('is skipped if all processes stop together', async () => {
+  it('skips the wait if all processes stop together', async () => {
     const { world } = await deploy(0)
     const all = await start(world, 3, { join: listOf(3) })
     expect(await winners(all, 'job')).toBe(1)

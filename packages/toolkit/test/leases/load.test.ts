@@ -103,7 +103,7 @@ describe('a backlog of claims', () => {
     expect(await backlog).not.toContain(false)
   })
 
-  it('does not cause a retry of every waiting claim while the cluster is unable to decide', async () => {
+  it('is not retried claim by claim while the cluster has too few processes to decide', async () => {
     const { world, all } = await deploy(1, { minimum: 2 })
     const attempts = vi.spyOn(all[0].node.use(Leasing).backend, 'obstacle', 'get')
     const backlog = burst(all[0])

@@ -84,11 +84,11 @@ describe.each([false, true])('the next holder of a lease (coordinator: %s)', (ha
 })
 
 describe.each([false, true])(
-  'a process with a blocked event loop (coordinator: %s)',
+  'while the event loop of one process is blocked (coordinator: %s),',
   (hasCoordinator) => {
     const large = 'x'.repeat(200_000)
 
-    it('adds about 100 ms to the first lock release that follows a map write in another process, and almost nothing to later releases', async () => {
+    it('a lock holder that wrote to a map needs about 100 ms longer for its first release, but hardly any longer for later releases', async () => {
       const { network, all, first, warnings, timed } = await setUp({ hasCoordinator })
       all[4].block(8_000)
       const write = () => void first.map('m').set('k', 1)
@@ -104,7 +104,7 @@ describe.each([false, true])(
     })
 
     it.each(Object.keys(holders))(
-      'sees the map writes of the previous %s holder when it becomes the next holder',
+      'the blocked process sees the map writes of the previous %s holder when it becomes the next holder',
       async (kind) => {
         const { network, all, first, next, third, warnings } = await setUp({ hasCoordinator })
         const write = () => {
@@ -120,7 +120,7 @@ describe.each([false, true])(
     )
 
     it.each(['crash', 'block'])(
-      "fetches the previous lock holder's map writes from other processes after a %s of that holder",
+      "the blocked process fetches the previous lock holder's map writes from other processes if that holder is unavailable (cause: %s)",
       async (how) => {
         const { network, all, first, next, warnings, timed } = await setUp({ hasCoordinator })
         all[4].block(3_000)
@@ -132,7 +132,7 @@ describe.each([false, true])(
       },
     )
 
-    it('makes another process wait to release a lock until the map writes have reached the blocked process, if the blocked process runs an older hearsay version or is the only peer', async () => {
+    it('a lock holder delays its release until its map writes reach the blocked process, if that process runs an older hearsay version or is the only peer', async () => {
       const { network, all, first, timed } = await setUp({ hasCoordinator })
       const write = () => void first.map('m').set('k', 1)
       all[4].node.state.set('write-notices', undefined)

@@ -38,7 +38,7 @@ describe('when claims fill their share of the memory budget', () => {
   })
 
   it.each(['before', 'after'])(
-    'a process with a smaller heap copies only the claims that fit, when it joins %s the claims are made',
+    'a process with a smaller heap copies only the claims that fit (it joins %s the claims are made)',
     async (when) => {
       const { world, all } = await deploy(2)
       const early = when === 'before' ? await world.join({}, small) : undefined

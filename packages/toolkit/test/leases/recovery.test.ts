@@ -132,7 +132,7 @@ it('with `minimum` set, new processes that never met the old ones get a lock onl
   expect(await stranger.cluster.lock('ledger', () => first.signal.aborted)).toBe(true)
 })
 
-describe('new processes that know nothing about the previous acceptors warn that claims may be lost, and delay locks by one lease duration,', () => {
+describe('new processes that have no state from the previous acceptors start a recovery, which warns of lost claims and delays locks by one lease duration,', () => {
   const options = { minimum: 3 }
 
   async function expectRecovery(world, newcomers) {
@@ -162,7 +162,7 @@ describe('new processes that know nothing about the previous acceptors warn that
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('when the last old acceptor crashes, and not earlier if that acceptor has claims', {
+  it('only after the last old acceptor has crashed, if that acceptor has claims', {
     tags: 'simulation',
   }, async () => {
     const { world, last, newcomers } = await besideUnknown()
@@ -177,7 +177,7 @@ describe('new processes that know nothing about the previous acceptors warn that
     expect(newcomers.flatMap(recoveriesOf)).toHaveLength(1)
   })
 
-  it('when the last old acceptor failed before they received its shared state', {
+  it('when the last old acceptor failed before its shared state reached them', {
     tags: 'simulation',
   }, async () => {
     const { world, last, newcomers } = await besideUnknown()
@@ -240,7 +240,7 @@ describe('a process whose links are all blocked by a firewall', () => {
     }
 
     it.each([0, 1])(
-      'does not prevent the other processes from deciding claims after process %i is replaced',
+      'does not prevent the other processes from deciding claims after process %i has been replaced',
       { tags: 'simulation' },
       async (index) => {
         const { world, all } = await walled()
@@ -256,7 +256,7 @@ describe('a process whose links are all blocked by a firewall', () => {
     )
 
     it.each([1, 2])(
-      'does not prevent the other processes from deciding claims after the event loops of %i of them were blocked',
+      'does not prevent the other processes from deciding claims after %i of them have had a blocked event loop',
       { tags: 'simulation' },
       async (count) => {
         const { world, all } = await walled()
@@ -329,7 +329,7 @@ describe('after all acceptors have left', () => {
     return { world, walled }
   }
 
-  it('a process that was unreachable for them warns that their claims may be lost', {
+  it('a process that the acceptors could not reach warns that their claims may be lost', {
     tags: 'simulation',
   }, async () => {
     const { walled } = await besideWalled()
@@ -337,7 +337,7 @@ describe('after all acceptors have left', () => {
     expect(recoveriesOf(walled)).toHaveLength(1)
   })
 
-  it('a new process warns that claims may be lost if it learns of the departure only from a process that was unreachable for the acceptors', {
+  it('a new process warns that claims may be lost if its only source of information is a process that the acceptors could not reach', {
     tags: 'simulation',
   }, async () => {
     const { world, walled } = await besideWalled()
@@ -393,7 +393,7 @@ it('a failed process is not treated as lost until 5 s after its last message, ev
   expect(world.now - since).toBeGreaterThanOrEqual(5_000)
 })
 
-it('when one of two processes is lost, the other becomes healthy again soon enough not to trigger an alert with a one-minute threshold', async () => {
+it('when one of two processes crashes, the other is healthy again in well under a minute, so that no alert fires', async () => {
   const { world, all } = await deploy(2)
   all[0].crash()
   await world.advance(15_000)

@@ -107,7 +107,7 @@ it.each([0, 7_000])(
 )
 
 describe('the first process of a cluster, whose join list contains an address that refuses connections,', () => {
-  it('is ready at once, and is assigned keys', async () => {
+  it('is ready at once, and becomes the owner of keys', async () => {
     const { first, elapsedMs } = await startFirst()
     expect(elapsedMs()).toBeLessThan(500)
     expect(first.cluster.health()).toMatchObject({ ready: true, status: 'healthy' })

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { PeerLiveness } from '../../src/leases/peers/machine/liveness.ts'
 import { RenewalVotes } from '../../src/leases/peers/machine/renewal-votes.ts'
 
-it('a lease renewal needs the votes of all remaining acceptors when every vote so far comes from an acceptor that had stalled, and ignores the vote of an acceptor that has left', () => {
+it('if only acceptors that recently stalled have voted for a lease renewal, it needs the votes of all remaining acceptors, and a vote from one that has left does not count', () => {
   const statuses = { a: 'up', b: 'up', c: 'unreachable' }
   const host = { holderNow: () => 0, statusOf: (id) => statuses[id] }
   const epoch = { number: 1, lineage: 1, minimum: 1, acceptors: ['a', 'b', 'c'] }

@@ -3,7 +3,7 @@ import { CoordinatedStore } from '../../src/leases/switch/coordinated-store.ts'
 import { Reservations } from '../../src/leases/switch/reservations.ts'
 import { deployWithCoordinator, forever } from './support.ts'
 
-it('releasing a lost lease passes the same lease object as renewing it did, so that the matching lease held with the peers can be found', async () => {
+it("a process passes the same lease object to release() as to renew() after losing the lease, so that the lease's reservation with the peers can be found", async () => {
   const renew = vi.spyOn(CoordinatedStore.prototype, 'renew')
   const release = vi.spyOn(Reservations.prototype, 'release')
   onTestFinished(() => void vi.restoreAllMocks())

@@ -77,7 +77,7 @@ describe('a singleton', () => {
     expect(runs.running).toHaveLength(1)
   })
 
-  it('sees its signal as aborted immediately after its event loop was blocked for longer than the lease', async () => {
+  it('sees at once that its signal is aborted when it resumes after its event loop was blocked for longer than the lease', async () => {
     const { world, all, runs } = await running(1)
     all[0].block(7_000)
     await world.advance(6_900)

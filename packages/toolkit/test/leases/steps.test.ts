@@ -106,7 +106,7 @@ describe.each([
   [3, 2],
 ])('in a cluster of %i, process %i', (count, index) => {
   it.each([2_400, 2_900, 4_000, 5_500, 8_000])(
-    'delays the other processes by less than 10 s, and makes none of them lose a lease, when its event loop repeatedly blocks for %i ms',
+    'can repeatedly block its event loop for %i ms without making another process lose a lease or wait 10 s',
     { tags: 'simulation' },
     async (stepMs) => {
       const { world, all } = await deploy(count)
@@ -138,7 +138,7 @@ describe.each([
   })
 })
 
-it('a busy leader is replaced without extra delay even if a follower was stalled long ago', {
+it('a leader whose event loop keeps blocking is replaced promptly, even if a follower had stalled long before', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
@@ -184,36 +184,33 @@ describe.each([
   )
 })
 
-describe.each(['stop', 'exit'])(
-  'after the only other process has ended (by %s) and restarted',
-  (how) => {
-    it.each([
-      { leaseMs: 12_000, stepMs: 4_800, index: 0 },
-      { leaseMs: 12_000, stepMs: 4_800, index: 1 },
-      { leaseMs: 20_000, stepMs: 8_000, index: 0 },
-      { leaseMs: 20_000, stepMs: 8_000, index: 1 },
-    ])(
-      'an acceptor keeps its own lock although its event loop blocks repeatedly: %o',
-      { tags: 'simulation' },
-      async ({ leaseMs, stepMs, index }) => {
-        const { world, all } = await deploy(2, { leaseMs })
-        const [holder, other] = [all[index], all[1 - index]]
-        const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
-          await world.advance(1_000)
-          const stop = workInSteps(holder, stepMs)
-          await world.advance(300)
-          await other[how]()
-          await world.advance(1_500)
-          world.start({ leaseMs, name: other.name }, { host: other.machine.host })
-          await world.advance(3 * leaseMs)
-          stop()
-          return signal.aborted
-        })
-        expect(isAborted).toBe(false)
-      },
-    )
-  },
-)
+describe.each(['stop', 'exit'])('when one of two processes ends (by %s) and restarts,', (how) => {
+  it.each([
+    { leaseMs: 12_000, stepMs: 4_800, index: 0 },
+    { leaseMs: 12_000, stepMs: 4_800, index: 1 },
+    { leaseMs: 20_000, stepMs: 8_000, index: 0 },
+    { leaseMs: 20_000, stepMs: 8_000, index: 1 },
+  ])(
+    'the other process keeps its lock although its event loop blocks repeatedly: %o',
+    { tags: 'simulation' },
+    async ({ leaseMs, stepMs, index }) => {
+      const { world, all } = await deploy(2, { leaseMs })
+      const [holder, other] = [all[index], all[1 - index]]
+      const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
+        await world.advance(1_000)
+        const stop = workInSteps(holder, stepMs)
+        await world.advance(300)
+        await other[how]()
+        await world.advance(1_500)
+        world.start({ leaseMs, name: other.name }, { host: other.machine.host })
+        await world.advance(3 * leaseMs)
+        stop()
+        return signal.aborted
+      })
+      expect(isAborted).toBe(false)
+    },
+  )
+})
 
 describe.each(['stop', 'exit', 'crash'])(
   'in a cluster of two, ending the idle process (by %s)',

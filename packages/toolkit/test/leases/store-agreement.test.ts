@@ -72,7 +72,7 @@ describe('a process that has a coordinator but cannot reach the other members', 
     expect(recordOf(coordinator)?.isEstablished).toBe(false)
   })
 
-  it('waits for the other members before it decides a claim if a deploy is adding the coordinator, even for the second time after a rollback', {
+  it('waits for the other members before it decides a claim if a deploy is adding the coordinator, or is adding it again after a rollback', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(1)
@@ -184,7 +184,7 @@ describe('processes with different coordinator stores', () => {
     },
   )
 
-  it('report no conflict if the stores are really one store whose identifying record was deleted and recreated', async () => {
+  it('report no conflict if they really share one store, and only its identity record was deleted and recreated', async () => {
     const { world, one } = await twoStores()
     const web = await world.join({ coordinator: one })
     one.records.clear()
@@ -198,7 +198,11 @@ describe('processes with different coordinator stores', () => {
 describe('when an earlier deploy removed the coordinator without recording that in the store, a new process that has a coordinator', () => {
   it.each([
     ['waits for the peers if it uses an empty store', true, 0],
-    ['wins a claim a second time if it uses the former store, as the manual warns', false, 1],
+    [
+      'wins a claim a second time if it reuses the old store, which is a documented limitation',
+      false,
+      1,
+    ],
   ])('%s', { tags: 'slow' }, async (_, isEmpty, wins) => {
     const { world } = await deploy(0)
     const former = world.coordinator()

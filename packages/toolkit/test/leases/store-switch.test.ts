@@ -120,7 +120,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)
   })
 
-  it('is told to wait for a running process even if an earlier process with the same name announced its leave, but not for a process that really left', {
+  it('is told to wait for every running process, even one whose name appears in an old leave announcement, but not for a process that really left', {
     tags: 'simulation',
   }, async () => {
     const { all } = await deployWithCoordinator(3)
@@ -134,7 +134,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(announcedWait(all[0])).toBeGreaterThan(10_000)
   })
 
-  it('never holds a lock at the same time as a holder that it never met and that is suspected of having failed, and tells later processes to wait too', {
+  it('never holds a lock at the same time as a suspected holder that it has never met, and tells later processes to wait for that holder too', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -195,7 +195,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     [false, 'stop'],
     [false, 'exit'],
   ])(
-    "makes a leaving process record the new process in the coordinator's database, or warn if that fails (database up: %s, ended by %s)",
+    "is recorded in the coordinator's database by a leaving process, which warns if the write fails (database up: %s, ended by %s)",
     { tags: 'simulation' },
     async (isUp, end) => {
       const { world, coordinator, all } = await deployWithCoordinator(1)
@@ -353,7 +353,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     expect(codesOf(newcomer)).not.toContain('coordinator-mixed')
   })
 
-  it('does not make the other processes report a coordinator outage when it is their peers that are unreachable', {
+  it('does not cause another process to report a coordinator outage when that process has only lost the links to its peers', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
@@ -373,7 +373,7 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   })
 
   it.each([4_000, 4_500, 5_000, 5_500, 6_000, 6_500])(
-    'does not make a holder lose its lease by joining %i ms after the cluster finished switching to the coordinator',
+    'does not make a holder lose its lease when it joins %i ms after the cluster has switched to the coordinator',
     { tags: 'simulation' },
     async (afterMs) => {
       const { world, all } = await deploy(1)
@@ -428,7 +428,7 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
     { end: 'powerOff', warnings: 1 },
     { end: 'stop', warnings: 0 },
   ])(
-    'decides claims without waiting for a recovery from lost acceptors after the old process has ended (warnings: $warnings, ended by: $end)',
+    'decides claims after the old process has ended, and does not wait for a recovery from lost acceptors (warnings: $warnings, ended by: $end)',
     { tags: 'simulation' },
     async ({ end, warnings }) => {
       const { world, all } = await deploy(1)

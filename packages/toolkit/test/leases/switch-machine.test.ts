@@ -46,7 +46,7 @@ describe('the state machine that moves leases between the peers and a coordinato
     expect(new Set(after.map(({ to }) => to))).toEqual(new Set(['draining']))
   })
 
-  it('does not report `switching` merely because other processes report it', () => {
+  it('does not report the state `switching` just because other processes report that state', () => {
     const idle = steps.filter(
       (each) =>
         each.from === 'following' &&

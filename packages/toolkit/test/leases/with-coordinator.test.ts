@@ -62,12 +62,12 @@ describe('a lease that is granted by a coordinator', () => {
   )
 })
 
-describe("a process that reads the coordinator's lease grant late because its event loop is blocked", () => {
+describe("a process whose blocked event loop makes it read the coordinator's lease grant late", () => {
   it.each([
     { first: 'the grant', delaysMs: { acquire: 10, claim: 20, renew: 30 } },
     { first: 'the renewal', delaysMs: { renew: 10, acquire: 20, claim: 30 } },
   ])(
-    'loses no lease although it keeps blocking, when the coordinator answers $first first',
+    'loses no lease although its event loop keeps blocking (first reply from the coordinator: $first)',
     async ({ delaysMs }) => {
       const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 8_000 })
       const [process] = all
@@ -180,7 +180,7 @@ describe('when a process exits while it holds leases from a coordinator', () => 
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it('another process that is about to leave releases those leases first', async () => {
+  it('another process releases those leases before it leaves the cluster itself', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     await world.advance(2_000)
@@ -294,7 +294,7 @@ it.each([
   },
   { fault: 'ignores', since: 'now', statement: { delayMs: Infinity }, agoMs: 0, mostMs: 1_500 },
 ])(
-  'a singleton moves without delay even if the coordinator $fault the requests of one candidate process (outage since: $since)',
+  'a singleton moves to a new process promptly even if the coordinator $fault all requests from a third process that also wants it (fault began: $since)',
   { tags: 'simulation' },
   async (given) => {
     const { world, coordinator, all } = await deployWithCoordinator(3)

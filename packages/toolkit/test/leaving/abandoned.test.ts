@@ -45,7 +45,7 @@ describe('during a shutdown, an HTTP handler whose client has disconnected', () 
     [10_000, [5, 10]],
     [20_000, [0, 0]],
   ])(
-    'delays the shutdown for less time if the client disconnected earlier (%i ms before the signal: hooks and exit after %j s)',
+    'gets less time to finish the earlier its client disconnected (%i ms before the signal; seconds until the hooks and the exit: %j)',
     async (agoMs, seconds) => {
       const { world, request, stop } = await serve()
       request().cancel()
@@ -67,7 +67,7 @@ describe('during a shutdown, an HTTP handler whose client has disconnected', () 
     [3_000, [3, 3]],
     [9_000, [5, 9]],
   ])(
-    'stops delaying the shutdown as soon as it finishes (finishes after %i ms: hooks and exit after %j s)',
+    'stops delaying the shutdown as soon as it finishes (after %i ms; seconds until the hooks and the exit: %j)',
     async (endMs, seconds) => {
       const { clock, request, stop } = await serve()
       const { response, cancel } = request()
@@ -78,9 +78,9 @@ describe('during a shutdown, an HTTP handler whose client has disconnected', () 
   )
 
   it.each([
-    ['adds nothing to a delay of 5 s', [{}, 5_000], [5, 20]],
-    ['leaves the hooks half of the time that PM2 grants', [{ killTimeoutMs: 4_000 }], [2, 20]],
-    ['delays Ctrl-C by one second', [{}, 0, true], [1, 1]],
+    ['does not delay the hooks any further when delayMs is already 5 s', [{}, 5_000], [5, 20]],
+    ["delays the hooks by only half of PM2's kill timeout", [{ killTimeoutMs: 4_000 }], [2, 20]],
+    ['delays the exit by one second after Ctrl-C', [{}, 0, true], [1, 1]],
   ])('%s', async (_, given, seconds) => {
     const { request, stop } = await serve()
     request().cancel()
@@ -105,7 +105,7 @@ it.each([
   ['a file watcher', 2, { isWatcher: true }],
   ['Ctrl-C', 20, {}],
 ])(
-  'a shutdown triggered by %s cuts off a running request after %i s, and warns once',
+  'when a shutdown is triggered by %s, it cuts off a running request after %i s and warns once',
   async (_, seconds, sender) => {
     const { warnings, request, stop } = await serve()
     request()

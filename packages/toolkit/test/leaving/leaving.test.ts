@@ -112,7 +112,7 @@ describe('a process that calls leave()', () => {
     return { world, process: all[0], calls }
   }
 
-  it("is no longer assigned keys once the time for draining is over, and finishes leaving even if its features' hooks hang or throw", async () => {
+  it("stops owning keys once it has finished draining, and leaves even if a feature's shutdown hook hangs or throws", async () => {
     const { world, process, calls } = await withFeature({
       drain: () => new Promise(() => undefined),
       handOver: () => Promise.reject(new Error('Broken.')),

@@ -6,7 +6,7 @@ it.each([
   ['near the end of drainTimeoutMs', 2_000, false, 2_000],
   ['in development', 250, true, 20_000],
 ])(
-  'a shutdown %s waits %i ms for another listener on the same signal to finish, and then warns',
+  '%s, a shutdown gives another listener for the same signal %i ms to finish, and then warns',
   async (_, waitMs, isHurried, leftMs) => {
     const { kill } = process
     vi.useFakeTimers({ toFake: ['setTimeout'] })

@@ -53,7 +53,7 @@ describe('an SSE response that may be relaying an endless stream', () => {
     return { world, shutdown, socket, warnings }
   }
 
-  it('is named in a warning when the shutdown cuts it off to let the web framework close', async () => {
+  it('is cut off so that the web framework can close, and a warning names its request', async () => {
     const { world, shutdown, socket, warnings } = await withReader()
     shutdown.keepCuttingSubscriptions()
     await world.advance(19_000)

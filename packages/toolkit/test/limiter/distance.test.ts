@@ -52,7 +52,7 @@ describe.each([80, 400])('with a network round trip of %i ms', (roundTripMs) => 
   })
 })
 
-it('health() reports a process that keeps answering late for its rate limit keys, but not one that pauses only once', {
+it('health() reports a problem when a peer keeps answering rate limit calls late, but not when the peer pauses only once', {
   tags: 'slow',
 }, async () => {
   const { network, members } = await virtualCluster(2)

@@ -121,7 +121,7 @@ it('when a process joins, the existing processes do not announce handovers of ra
   }
 })
 
-it('limiter.take() answers within 100 ms when the process that owns the key is stalled, even while the link to that process is being closed', async () => {
+it('limiter.take() answers within 100 ms when the process that owns the key is stalled, even if the link to that process is closing', async () => {
   await using world = new Deployment(1)
   const [caller, owner] = [await world.join(), await world.join()]
   const limiter = caller.cluster.limiter('logins', { limit: 5, windowMs: 60_000 })

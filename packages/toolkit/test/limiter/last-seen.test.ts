@@ -42,7 +42,7 @@ async function start(host, size = 3, machine = {}, options = {}) {
   return { world, all, join, passed, tryAt, useUp }
 }
 
-it('while take() calls await an answer, a process reserves at most its own share of the rate limit for them, even across several batches', async () => {
+it('a process reserves at most its own share of a rate limit for its unanswered take() calls, even if they span several batches', async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -55,7 +55,7 @@ it('while take() calls await an answer, a process reserves at most its own share
 })
 
 describe.each(Object.entries(hosts))(
-  "a rate limit that is enforced through %s, where one process owns each key's count,",
+  'a rate limit that is enforced through %s, where each key is counted by one process (its owner),',
   (name, host) => {
     /** Longer than a take waits. */
     const stallMs = name.includes('nest') ? 700 : 120
@@ -148,7 +148,7 @@ describe.each(Object.entries(hosts))(
       expect(await tryAt([all[2]], LIMIT)).toBe(2 * keys.length)
     })
 
-    it("does not bring back the count from before a reset when the key's owner stalls or crashes", async () => {
+    it("does not restore a count that was reset, even if the key's owner stalls or crashes", async () => {
       const { world, all, tryAt, useUp } = await start(host)
       await useUp(all[1])
       await tryAt(all)
@@ -171,7 +171,7 @@ describe.each(Object.entries(hosts))(
       expect(await tryAt([all[1]], LIMIT)).toBe(LIMIT * keys.length)
     })
 
-    it("counts a request only once when the key's owner stalls and reads the request after the key has moved to another process", async () => {
+    it("counts a request only once, even if the key's stalled owner reads it after the key has moved to another process", async () => {
       const { world, all, passed, tryAt } = await start(host)
       all[0].block(15_000)
       await tryAt([all[1]])
@@ -200,7 +200,7 @@ describe.each(NEVER_EARLY)(
       ['counted requests locally', 1],
       ['only heard of those requests', 2],
     ])(
-      'the next window allows the full limit during another stall, in a process that %s',
+      'the next window allows the full limit even if that process stalls again (checked in a process that %s)',
       async (_, index) => {
         const { all, tryAt } = await inNextWindow()
         all[0].block(120)
@@ -230,7 +230,7 @@ it.each(['set', 'extend'])(
   },
 )
 
-it('when take() calls fail to reach the process that owns the rate limit key, the caller reports them to that process later', async () => {
+it('when take() calls do not reach the process that owns the rate limit key, the calling process reports them to the owner later', async () => {
   const { world, all, passed, tryAt } = await start(hosts['express-rate-limit'], 2)
   const { links } = all[1].node
   const { request, canReach } = links
@@ -265,7 +265,7 @@ describe('rate limiters in a process with a small heap', () => {
   const machine = { heapBytes: 8 * 2 ** 20 }
   const flexible = (cluster) => new RateLimiterHearsay({ cluster, points: LIMIT, duration: 900 })
 
-  it('do not evict counts to make room for deleted keys, and do not report deleted keys as keys', async () => {
+  it('do not let deleted keys evict live counts, and leave deleted keys out of the statistics', async () => {
     const { world, all } = await start(flexible, 1, machine)
     const [{ limits, cluster, warnings }] = all
     for (const key of keys) await world.during(limits.penalty(key, LIMIT))
@@ -304,7 +304,7 @@ describe('rate limiters in a process with a small heap', () => {
 
 describe.each(Object.entries(hosts))('a rate limit that is enforced through %s', (name, host) => {
   it.each(['block', 'pause'])(
-    'keeps refusing a client when the process that owns its key restarts under the same name during a %s',
+    'keeps refusing a client when the process that owns its key restarts under the same name while the calling process is stalled (%s)',
     async (stall) => {
       const { world, all, join, tryAt, useUp } = await start(host, 2)
       await useUp(all[1])
@@ -332,7 +332,7 @@ describe.each(Object.entries(hosts))('a rate limit that is enforced through %s',
   })
 })
 
-it("the cache of rate limit counts prefers an answer from the key's owner, then this process's count from when it owned the key, and then peers' unanswered calls", async () => {
+it("the cache of rate limit counts ranks its sources: first an answer from the process that owns the key, then its own earlier count, then peers' unanswered calls", async () => {
   const { all } = await start(hosts['cluster.limiter'], 1)
   const { clock, memory } = all[0].node
   const seen = new LastSeen(clock, memory.shares.limiters)
@@ -356,7 +356,7 @@ it('a rate limit reset is not undone by a count that a leaving process has yet t
   expect(await tryAt([all[0]])).toBe(keys.length)
 })
 
-it('a limiter refuses only keys that have used up their limits when it does not yet know the hearsay version of the process that owns them', async () => {
+it('while a limiter does not know the hearsay version of the process that owns a key, it refuses the key only if its limit is used up', async () => {
   const { world, all, useUp } = await start(hosts['cluster.limiter'], 2)
   await useUp(all[1])
   all[1].node.use(Limiters).counts.entries.sweep(Number.POSITIVE_INFINITY, keys.length)

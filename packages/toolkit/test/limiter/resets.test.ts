@@ -108,7 +108,7 @@ describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible']
       return passed
     }
 
-    it('counts only the requests made after a reset, when the reset and all requests are waiting in the queue of a stalled process that owns the key', async () => {
+    it('counts only the requests that follow a reset, even if the reset and all requests were queued while the process that owns the key was stalled', async () => {
       const { world, all, each } = await start(hosts[name])
       const [owner, b, c] = all
       owner.block(1_800)
@@ -181,7 +181,7 @@ it.each([
   ['block', 'before', ['five requests'], LIMIT + 1],
   ['five requests', 'after', [], LIMIT],
 ])(
-  'an old rate limit reset does not overwrite a newer count when a disconnected process brings it back (count set by %s, %s the process that owns the key crashed; calls after the reset: %j)',
+  'a process that reconnects with an old rate limit reset does not overwrite a newer count (count set by %s, %s the process that owns the key crashed; calls after the reset: %j)',
   async (call, when, inStall, count) => {
     const { world, all } = await start(flexible, [0, 0, 0, 0])
     const [owner, b, c, away] = all
@@ -207,7 +207,7 @@ it.each([
   },
 )
 
-it('requests stay counted when the process that owns their key returns from being cut off, even though it had reset the key before they were made', async () => {
+it('when the process that owns a rate limit key reconnects, its old reset does not erase the requests that were counted while it was cut off', async () => {
   const { world, all, each } = await start(flexible, [0, 0, 0, 0])
   const [away, b, c] = all
   await each((key) => b.limits.delete(key))
@@ -220,7 +220,7 @@ it('requests stay counted when the process that owns their key returns from bein
   expect(await each(countAt(c))).toEqual([LIMIT])
 })
 
-it('blocking a rate limit key overrides an earlier reset, even if the machine that blocks it was suspended during the reset', async () => {
+it("blocking a rate limit key overrides an earlier reset, even if the blocking process's machine was suspended when the reset happened", async () => {
   const { world, all, each } = await start(flexible)
   const [owner, b, c] = all
   await each(countAt(b))

@@ -56,7 +56,7 @@ describe('In a deploy that starts a new process before it stops the old ones', (
     expect([mapOf(next).size, aboutMaps(old[0])]).toEqual([KEYS, []])
   })
 
-  test('a process warns when drainTimeoutMs is too short', async () => {
+  test('a leaving process warns when drainTimeoutMs is too short to hand over its maps', async () => {
     await using deployment = new Deployment(1)
     const { old } = await surge(deployment, 1, { drainTimeoutMs: 2_000 })
     await old[0].cluster.leave()
@@ -106,7 +106,7 @@ describe('A write to a map', () => {
     },
   )
 
-  test('that is made in a process without peers causes no warning about being unconfirmed, but warns about `ttlMs: 0` and rejects invalid options', async () => {
+  test('in a process without peers does not warn that it is unconfirmed, but still warns about `ttlMs: 0` and rejects invalid options', async () => {
     await using deployment = new Deployment(1)
     const a = await deployment.join()
     for (const value of [1, 2]) await mapOf(a).set('k', value, { ttlMs: 0 })

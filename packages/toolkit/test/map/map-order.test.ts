@@ -40,7 +40,7 @@ describe.each(Object.entries(channels))(
       ['that does not wait', { acks: 0 }, 0],
       ['of 64 KiB', {}, 65_536],
     ])(
-      'even if the receiving process is busy (a write %s)',
+      'even if the receiving process is busy (tested with a write %s)',
       { tags: 'slow' },
       async (_kind, options, length) => {
         const { world, writer, reader, map } = await setUp()

@@ -55,7 +55,7 @@ describe('when a process crashes', () => {
     },
   )
 
-  it('a claim still waits 6 to 7 s, as long as it would if the whole host had died', async () => {
+  it('a claim still takes 6 to 7 s to be decided, just as it would if the whole host had died', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     all[0].crash()
@@ -182,7 +182,7 @@ describe('an unconfirmed failure report about a process whose link is still open
   }
 
   it.each([2, 3])(
-    'is ignored in a cluster of %i, so no map write or rate limit is lost',
+    'is ignored, so no map write or rate limit count is lost (%i processes)',
     async (size) => {
       const { world, all } = await deployWithCoordinator(size)
       const events = eventsOf(all)
@@ -252,7 +252,10 @@ describe('an unconfirmed failure report about a process whose link is still open
 
 describe('no failure is reported', () => {
   it.each<[string, (process: VirtualProcess) => unknown]>([
-    ['behind a rejecting firewall', ({ machine }) => (machine.rejects = 'all')],
+    [
+      'when a firewall rejects all traffic to a process',
+      ({ machine }) => (machine.rejects = 'all'),
+    ],
     [
       'while a TCP proxy is down and the application is blocked',
       (process) => {

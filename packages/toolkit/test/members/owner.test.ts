@@ -21,7 +21,7 @@ describe('the member that is chosen to own a key', () => {
     }
   })
 
-  it('varies so that keys are spread evenly over the members', () => {
+  it('differs from key to key, so that keys are spread evenly over the members', () => {
     const counts = members.map(
       (member) => keys.filter((key) => ownerOf(key, members) === member).length,
     )

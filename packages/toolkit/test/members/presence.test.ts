@@ -20,7 +20,7 @@ beforeEach(async () => {
 const track = (key: string, meta: string) => other.presence('room').track(key, meta)
 
 describe('a presence key that another process tracks', () => {
-  it('is reported as joined at once, in the same event as other keys from that event loop turn, and is reported as left after the grace period', async () => {
+  it('is reported as joined at once, in one event with the other keys tracked in the same event loop turn, and as left only after the grace period', async () => {
     const untrack = track('ann', 'home')
     track('bob', 'office')
     await network.advance(10)
@@ -214,7 +214,7 @@ describe('presence keys that are tracked on demand', () => {
     expect(keysOf(read)).toEqual(['ann', 'bob'])
   })
 
-  it('are listed once ready() resolves, even if a listener calls it on a message that was published right after the first key was tracked', async () => {
+  it('are listed once ready() resolves, even if ready() is called in response to a message published right after the first track()', async () => {
     const reader = await network.join()
     const read = reader.presence('lobby', onDemand)
     const heard = new Promise((resolve) =>

@@ -84,7 +84,7 @@ describe('a slow topic listener', () => {
     expect(heard).toEqual([...range(5), 'state', ...range(100).slice(5), 'of b', 'done'])
   })
 
-  it('delays a message that its own process publishes, but publish() still resolves after about a second', async () => {
+  it('delays the local delivery of a message published in the same process, but publish() still resolves after about a second', async () => {
     const { pubsub, heard, receive, finish } = open()
     receive(range(2_000))
     const results = []
@@ -112,7 +112,7 @@ describe('a slow topic listener', () => {
     expect(backlog).toEqual({ a: false })
   })
 
-  it('loses messages when the queue overflows and its backlog is the largest, even if another topic caused the overflow', {
+  it('loses messages when the shared queue overflows, because its backlog is the largest, even if another topic caused the overflow', {
     tags: 'slow',
   }, () => {
     const { pubsub, heard, receive, finish } = open(2 ** 28)

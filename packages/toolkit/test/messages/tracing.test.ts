@@ -83,7 +83,7 @@ describe('tracing channels', () => {
   })
 })
 
-describe('the error event', () => {
+describe('the `error` event', () => {
   const fail = (text) => () => {
     throw new Error(text)
   }
@@ -117,7 +117,7 @@ describe('the error event', () => {
     expect(warnings).toEqual([expect.stringContaining('the topic "t" failed: Error: topic')])
   })
 
-  it('logs an error that its own listener throws', async () => {
+  it('does not swallow an error that an `error` listener throws, which is logged instead', async () => {
     await using network = createTestNetwork()
     const warnings = []
     const a = await network.join({ logger: { info() {}, warn: (text) => warnings.push(text) } })

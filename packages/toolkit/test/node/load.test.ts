@@ -26,7 +26,7 @@ describe('the memory budget', () => {
     expect([bytes, shares.calls.bytes, shares.adapters.bytes]).toEqual([32 * MIB, 8 * MIB, MIB])
   })
 
-  it('mentions the per-name limit in its pressure report only for the features that have such a limit', () => {
+  it("says that a single handler or topic can use only half of a feature's share, but only for the features to which that applies", () => {
     const { memory } = nodeParts({ now: () => 0 }, 64 * MIB)
     memory.shares.calls.admit(0, 8 * MIB)
     memory.shares.maps.reserve(16 * MIB)

@@ -54,7 +54,7 @@ describe('a process', () => {
     expect(world.now - since).toBeLessThan(3_000)
   })
 
-  it('is not assigned any keys while it is stuck, or while it is leaving and another process can take them', async () => {
+  it('owns no keys while its event loop is blocked, or while it is leaving and another process can take them', async () => {
     const { world, all } = await deploy(2)
     const owning = () => all.map(({ cluster }) => keys.some((key) => cluster.owns(key)))
     all[0].block(3_000)

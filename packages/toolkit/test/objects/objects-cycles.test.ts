@@ -78,7 +78,7 @@ describe.each([1, 3])('in a cluster of %i, the timeout error of a call to an obj
     expect(message).toMatch(/It may have run.$/)
   })
 
-  it('does not report a cycle when the only evidence is an uncertain record of a nested call, such as hearsay 0.7 processes publish', async () => {
+  it('does not report a cycle based only on a guess about a nested call, such as the guesses that hearsay 0.7 publishes', async () => {
     const { world, all, rooms } = await setUp(count)
     const slow = errorOf(rooms.get('a').visitAtOnce('b', 40_000))
     await world.advance(20_000)

@@ -79,7 +79,7 @@ describe('a distributed object', () => {
     expect(aborted).toEqual([true, true, true, true])
   })
 
-  it('stays open when idle as long as a keepOpen is active, but still closes in a deploy', async () => {
+  it('stays open while idle until every keepOpen() is released, but still closes in a deploy', async () => {
     const { world, open, saved } = await setUp(2, { idleMs: 1_000 })
     const { live } = await open()
     const [one, other] = [live.life.keepOpen(), live.life.keepOpen()]
@@ -162,7 +162,7 @@ describe('an object with `concurrent: true` during a deploy', () => {
   })
 
   it.each(['counter', 'serial'])(
-    'accepts calls that its own methods make to it through another object (type: %s), even while it is closing under steady load',
+    "still accepts the calls that it makes to itself through another object while it is closing under steady load (other object's type: %s)",
     async (type) => {
       const { world, open, scripts } = await setUp(3, { concurrent: true })
       const { home, stub } = await open()
@@ -197,7 +197,7 @@ describe('an object with `concurrent: true` during a deploy', () => {
   )
 
   it.each([1, 3])(
-    'accepts only the calls that its close function causes while that function is running (%i processes)',
+    'accepts no calls while its close function runs, except those that the close function itself causes (%i processes)',
     async (count) => {
       const { world, open, scripts, saved, errors } = await setUp(count, { concurrent: true })
       const { home, away } = await open()
@@ -253,7 +253,7 @@ describe.each([1, 3])('when all %i processes leave', (count) => {
     expect([errors, world.now - from < 6_000]).toEqual([[], true])
   })
 
-  it('an object refuses new calls early enough to save the effect of every successful call', async () => {
+  it('an object stops accepting calls early enough that it can save the changes of every successful call', async () => {
     const { world, all, open, scripts, saved } = await setUp(count)
     const { home, stub } = await open('hanging')
     scripts.hang = never
@@ -331,7 +331,7 @@ describe('a process in which `open` keeps failing', () => {
   }
 
   it.each([0, 5_000])(
-    'is assigned less than its share of new objects (opened %i ms apart), and is not chosen again for an object that failed to open in it',
+    'gets fewer new objects than its share, and is not chosen again for an object that it failed to open (objects opened %i ms apart)',
     async (ms) => {
       const { world, fails } = await setUpBroken()
       let failures = 0
@@ -353,7 +353,7 @@ describe('a process in which `open` keeps failing', () => {
     expect(all[3].cluster.stats().objects.open).toBeGreaterThan(25)
   })
 
-  it('still gets no new objects after an invalid id has failed to open in every process, and the callers of that id get the error', async () => {
+  it('is still avoided for new objects after one invalid id has failed to open in every process, and the callers of that id get the error', async () => {
     const { all, scripts, fails, counters } = await setUpBroken()
     for (const id of upTo(40)) await fails(id, 0)
     scripts.open = ({ home, id }) =>

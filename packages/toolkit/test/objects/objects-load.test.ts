@@ -33,18 +33,21 @@ describe('distributed objects under load', () => {
   it.each([
     ['small calls', 11_000, '', {}],
     ['large calls in a small heap', 300, 'x'.repeat(100_000), { heapBytes: 128 * MiB }],
-  ])('keep answering calls when one of them gets too many %s', async (_, count, data, machine) => {
-    const { rooms } = await setUp({}, machine)
-    await Promise.all([rooms.get('hot').ping(), rooms.get('quiet').ping()])
-    const flood = Promise.all(upTo(count).map(() => codeOf(rooms.get('hot').hang(data))))
-    expect([await rooms.get('quiet').ping(), await rooms.get('new').ping()]).toEqual([
-      'pong',
-      'pong',
-    ])
-    expect(countOf(await flood, 'ERR_OVERLOAD')).toBeGreaterThanOrEqual(count / 11)
-  })
+  ])(
+    'keep answering calls while one object is flooded with %s',
+    async (_, count, data, machine) => {
+      const { rooms } = await setUp({}, machine)
+      await Promise.all([rooms.get('hot').ping(), rooms.get('quiet').ping()])
+      const flood = Promise.all(upTo(count).map(() => codeOf(rooms.get('hot').hang(data))))
+      expect([await rooms.get('quiet').ping(), await rooms.get('new').ping()]).toEqual([
+        'pong',
+        'pong',
+      ])
+      expect(countOf(await flood, 'ERR_OVERLOAD')).toBeGreaterThanOrEqual(count / 11)
+    },
+  )
 
-  it('count hanging calls against the memory budget after their callers time out, until the object is abandoned', async () => {
+  it('keep timed-out calls in the memory budget while those calls hang, until the object is abandoned', async () => {
     const definition = { concurrent: true, stuckMs: 60_000 }
     const { world, rooms, bytes } = await setUp(definition, { heapBytes: 16 * MiB })
     const flood = () => Promise.all(upTo(400).map(() => codeOf(rooms.get('hot').hang())))
@@ -164,7 +167,7 @@ describe('the objects of a leaving process', () => {
     },
   )
 
-  it('are all saved when the queue of their connection pool builds up just before Docker would kill the process', async () => {
+  it('are all saved even if their connection pool builds up a queue just before Docker would kill the process', async () => {
     const options = { sender: {}, delayMs: 8_000 }
     const { saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100), options)
     await stopped
@@ -202,7 +205,7 @@ describe('the objects of a leaving process', () => {
     await stopped
   })
 
-  it('are closed before the other objects if a call is waiting for them', async () => {
+  it('close first if a call is waiting for them', async () => {
     const { world, saved, remote, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
     await world.advance(100)
     expect(await remote.get('599').ping()).toBe('pong')

@@ -148,7 +148,7 @@ describe('a distributed object', () => {
     }
   })
 
-  it('can be found with locate(), and stays open when idle until its own process disposes of the result of locate()', {
+  it('can be found with locate(), and a locate() in its own process keeps it open until the result is disposed', {
     tags: 'slow',
   }, async () => {
     const { world, open, events } = await setUp(2, { idleMs: 1_000 })
@@ -294,7 +294,7 @@ describe('distributed objects under faults', () => {
   })
 
   it.each(['block', 'pause', 'suspend'])(
-    'return no result, and do not run their close function, after a %s that lasts longer than their lease',
+    'return no result and skip their close function if their process stalls for longer than the lease (%s)',
     { tags: 'slow' },
     async (how) => {
       const { world, open, events, leases } = await setUp(3)

@@ -62,7 +62,7 @@ it.each([
   ['a registry', 'is not', true],
   ['a join address', 'is', false],
 ])(
-  'when a member knows a local port from %s, a new process that reuses the port %s joined automatically',
+  'when a member learned of a local port from %s, a new process that reuses the port %s added to the cluster automatically',
   { tags: 'slow' },
   async (_by, _is, hasRegistry) => {
     const { world, all } = await deploy(1)

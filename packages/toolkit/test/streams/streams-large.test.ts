@@ -74,7 +74,7 @@ describe('a large stream', () => {
     [2, 4],
     [7, 1],
   ])(
-    'with a %i MiB chunk admits only as many concurrent readers as fit into memory (%i)',
+    'that has a %i MiB chunk admits only the %i concurrent readers that fit into memory',
     async (mib, count) => {
       const { all } = await join(128)
       await answers(all[0]).start('chat', () => [new Uint8Array(mib * MIB), 'x'])
@@ -155,7 +155,7 @@ describe('slow readers of a stream', () => {
     expect(heldBytes()).toBe(0)
   })
 
-  it('do not treat the eviction of their last page as the end of the stream, and request smaller pages afterwards', async () => {
+  it('keep reading when their last page is evicted from memory, and request smaller pages afterwards', async () => {
     const { readers, heldBytes } = await setUp(lines.slice(0, 1_000), 20)
     for (const each of readers) await each.next()
     for (const each of readers.slice(1)) await each.return()

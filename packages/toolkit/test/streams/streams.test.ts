@@ -271,7 +271,7 @@ describe('the source of a stream', () => {
   }
 
   it.each(Object.keys(sources))(
-    'is closed by cancel() when it is %s with no data, even if the producer returns it after the cancellation',
+    'is closed by cancel() while it has no data, even if the producer returns the source only after the cancellation (source: %s)',
     async (kind) => {
       const { world, all } = await deploy(2)
       for (const delayMs of [0, 1_000]) {
@@ -371,7 +371,7 @@ describe('the streams API', () => {
     [700, 'done'],
     [5_000, 'ERR_OVERLOAD'],
   ])(
-    'when an overloaded process refuses page requests for %i ms, ends the read with "%s"',
+    'retries while an overloaded process refuses page requests for %i ms, and the read ends with "%s"',
     async (durationMs, end) => {
       const { world, all } = await deploy(2)
       await answers(all[0]).start('chat', () => ['x'])
