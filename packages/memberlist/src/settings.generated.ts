@@ -141,7 +141,7 @@ export type Settings = {
    */
   readonly udpBufferSize: number
   /**
-   * Once a member has been dead for this long, a process at another address can take its name at once. With 0, both the old and the new address are always contacted first, to rule out a name conflict.
+   * Once a member has been dead for this long, a process at another address can take its name at once, provided that its incarnation is higher. Otherwise the old and the new address are contacted first, to rule out a name conflict. With 0, that check applies for as long as the dead member is listed. The setting does not affect a member that has left: its old address is not contacted.
    *
    * Default: 0. Range: 0 to 86,400,000. Go: `DeadNodeReclaimTime`.
    */
