@@ -12,12 +12,14 @@ const MOST_NAMES = 32
 const isNames = list(text)
 
 /**
- * Protects the leases of a holder that blocks its event loop for long periods. A holder renews its
- * leases with the acceptors (the processes that vote on leases). Opening a link to a new acceptor
- * takes several round trips, each of which may wait for one such block. If a deploy replaced the
- * acceptors faster than that, the holder could not renew anywhere. So a new process announces the
- * members to which it has had no link yet, and a leaving acceptor keeps its role while one of those
- * members renews leases with it.
+ * Keeps a rolling deploy from taking the leases of a holder that often blocks its event loop.
+ *
+ * A holder renews its leases with the acceptors, the processes that vote on leases. A busy holder
+ * is slow to connect to a new acceptor, because each round trip may wait for a block to end. If the
+ * old acceptors all left first, the holder could not renew anywhere.
+ *
+ * So each new process announces which members it has not connected to yet. A leaving acceptor keeps
+ * voting while one of those members has leases with it.
  */
 export class BusyHolders implements Feature {
   private readonly node: ClusterNode
@@ -82,8 +84,9 @@ export class BusyHolders implements Feature {
   }
 
   /**
-   * Announces up to `MOST_NAMES` members to which this process has had no link yet. After joining,
-   * the list only shrinks, because processes that join later announce their own lists.
+   * Announces which members this process has not connected to yet, so that leaving acceptors keep
+   * serving those members. The list has at most `MOST_NAMES` names. It stops growing once this
+   * process has joined, because later processes announce their own lists.
    */
   private announce(): void {
     const { membership, state, phase } = this.node

@@ -30,9 +30,10 @@ const OUTAGE_MS = 10_000
  */
 const RESYNC_MS = 1_500
 /**
- * How long a leaving process searches for a new process, unless `drainTimeoutMs` is shorter. This
- * covers an outage of under 5 s, the next round of discovery, and the arrival of the new process's
- * state.
+ * A leaving process may have the last copy of the claims, while an outage hides the process that
+ * replaces it. It searches for that replacement this long, or for `drainTimeoutMs` if that is
+ * shorter. The time covers an outage of under 5 s, one more round of discovery, and the arrival of
+ * the replacement's state.
  */
 const NEWCOMER_MS = 7_000
 const OFFER_INTERVAL_MS = 250
@@ -88,10 +89,10 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Whether this joining process has copied the leader's claims and, if it is expected to become an
-   * acceptor (a voting process), has become one. Both should happen before it reports ready,
-   * because a deploy may then stop the processes that it replaces. The result is also true if no
-   * leader is reachable, or if the process has waited `CHANGE_MS` to become an acceptor.
+   * Whether this joining process has the claims, and so may report ready. Once it is ready, a
+   * deploy may stop the old processes. So it first copies the leader's claims, unless no leader is
+   * reachable. If it is due to become an acceptor (a voting process), it also waits up to
+   * `CHANGE_MS` for that.
    */
   private isSynced(): boolean {
     const { driver } = this
@@ -161,10 +162,10 @@ export class ClaimHandover implements Feature {
     let offeredAt = since
     const isDone = (): boolean => {
       const now = driver.now()
-      // Finish if this process is no longer needed. Also finish, without a warning, if there is no
-      // successor within the first `SILENT_MS` of the handover. The other processes are then
-      // leaving too, as when the whole cluster shuts down. If the last successor disappears later,
-      // we assume that it has failed, and warn below.
+      // Finish once no other process needs this one. Also finish if no process is staying at the
+      // start of the handover (its first `SILENT_MS`). The whole cluster is then shutting down, so
+      // do not warn. If the last staying process disappears later, it has probably failed, and we
+      // warn below.
       if (!machine.isNeeded || (this.isAlone && now < since + SILENT_MS)) return true
       const taker = this.successors.find((id) => driver.statusOf(id) === 'up')
       if (taker === undefined || this.isSafe || now < offeredAt + OFFER_INTERVAL_MS) return false
@@ -183,9 +184,8 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Warns if it turns out that no remaining process has this process's claims. The process that
-   * received the claims may have been leaving too, which we could not see while the link to it was
-   * broken.
+   * Checks once more that a staying process has our claims, and warns if not. An earlier handover
+   * can turn out to be useless: the receiver was leaving too, but a broken link hid that from us.
    */
   completeWork(): void {
     const { node, driver } = this
@@ -207,8 +207,9 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * The ids of the processes that could take over this process's claims, except those of versions
-   * 0.1 and 0.2. The oldest come first, because they are the most likely to be voting on claims.
+   * The ids of the processes that could take over this process's claims. The oldest come first,
+   * because they are the most likely to vote on claims. Processes that run hearsay 0.1 or 0.2 are
+   * listed separately, in `older.successors`.
    */
   private get successors(): string[] {
     const ids = new Map(this.driver.peers().map(({ id }) => [nameOf(id), id]))
@@ -243,9 +244,9 @@ export class ClaimHandover implements Feature {
     const { driver } = this
     const { length } = this.successors
     const isLeader = driver.machine.epochs.current?.acceptors[0] === driver.self
-    // No claim will be lost, so this process only waits for a new set of voting processes to
-    // replace it. If fewer than `minimum` processes remain, they cannot form such a set, so waiting
-    // is pointless. The leader of the vote still waits as long as any process remains.
+    // The claims are safe, so this process only waits to be replaced as a voter. That is pointless
+    // if fewer than `minimum` processes stay, because they cannot vote on their own. A leader waits
+    // even then, because one staying process is enough to take over the leadership.
     if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
     // Wait longer while the set of acceptors (voting processes) is changing, or while holders renew
     // their leases with this process. If this process left before it had been replaced, the

@@ -100,7 +100,10 @@ export class Driver implements Feature, Host {
     return input(machine)
   }
 
-  /** Like `call`, but sends the messages now, in case the application blocks before the turn ends. */
+  /**
+   * Gives the lease state machine an input, and sends the resulting messages at once. With `call`
+   * they wait for the end of the event loop's turn, and the application may block before then.
+   */
   run<Result>(input: (machine: Machine) => Result): Result {
     const { machine } = this
     machine.wake()

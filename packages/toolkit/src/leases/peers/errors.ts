@@ -1,20 +1,21 @@
 import { listNames } from '../../node/health.ts'
 
-/** The acceptors have no memory for another claim, so retrying soon is pointless. */
+/** The processes that store claims have no room for another, so retrying soon is pointless. */
 export class ClaimsFullError extends Error {}
 
 /**
- * The newer processes granted a claim, but no quorum of the processes of versions 0.1 and 0.2
- * confirmed it. Some of those may still have recorded the claim. If a retry is then refused, that
- * does not prove that another call has won: version 0.1 does not record who holds a claim, and two
- * unconfirmed calls can refuse each other.
+ * A claim won the vote, but too few of the processes that still run hearsay 0.1 or 0.2 confirmed
+ * it. Some of them may have recorded the claim anyway. So if a retry is refused, it is possible
+ * that no call has won. Version 0.1 does not record a claim's holder, so it can refuse the caller's
+ * own retry. Two unconfirmed calls can also block each other.
  */
 export class UnconfirmedClaimError extends Error {}
 
 /**
- * Too few of the voting processes can be reached to grant or refuse a request. While a deploy adds
- * or removes a coordinator, a request can fail at the peers or at the coordinator. This class lets
- * `health()` tell the two failures apart.
+ * Too few of the voting processes are reachable to grant or refuse a request. `health()` checks for
+ * this class, so that it does not blame the coordinator for the failure. That matters while a
+ * deploy adds or removes a coordinator, because requests then use both the vote and the
+ * coordinator.
  */
 export class NoQuorumError extends Error {}
 

@@ -27,8 +27,8 @@ export class Acceptor {
    */
   promised = 0
   /**
-   * When this acceptor last received a request to stop voting until a proposed epoch (a new set of
-   * voting processes) begins.
+   * When this acceptor last agreed to stop voting until a proposed epoch (a new set of voting
+   * processes) begins.
    */
   sealedAt = Number.NEGATIVE_INFINITY
   /**
@@ -40,9 +40,9 @@ export class Acceptor {
   private readonly epochs: Epochs
   private readonly claims: ClaimLog
   /**
-   * The number of the latest proposed epoch that this acceptor first heard of after its last long
-   * stall, or 0. Our reply to that proposal reported the stall, so the proposer checks whether we
-   * missed an epoch before it begins its own. Installing that epoch therefore clears `isDoubtful`.
+   * The number of the latest proposal whose proposer we have told about our last long stall, or 0.
+   * That proposer checks whether we missed an epoch during the stall. So `isDoubtful` can be
+   * cleared when we install the proposed epoch.
    */
   private doubtReportedTo = 0
   private wokeAt = Number.NEGATIVE_INFINITY
@@ -83,10 +83,10 @@ export class Acceptor {
   }
 
   /**
-   * After a long stall, checks whether the other processes have given up on this acceptor and
-   * started a new epoch without it. The check is a renewal request to the leader. Such a new epoch
-   * cannot begin without a leader that is still running. So if the leader replies in our epoch, and
-   * was not stalled itself, this acceptor has missed nothing.
+   * After a long stall, asks the leader whether our epoch is still current. The other processes may
+   * have started a new epoch without us, but they would have involved a working leader. The
+   * question is sent as a renewal request. If the leader confirms it in our epoch and reports no
+   * stall of its own, we have missed nothing.
    */
   askAboutDoubt(): void {
     const { host, epoch } = this
@@ -110,9 +110,9 @@ export class Acceptor {
   seal(proposal: Epoch): boolean {
     if (proposal.number < this.promised) return false
     this.epochs.merge({ open: [proposal], current: 0, established: 0 })
-    // Our reply tells the proposer whether this process was stalled (`isDoubtful`). Only rely on
-    // that if the proposal is new to us. If the request is a repeat, the proposer may already have
-    // acted on a reply that we sent before the stall.
+    // Our reply tells the proposer whether we have stalled (`isDoubtful`). Count the stall as
+    // reported only if this is our first reply to the proposal. An earlier reply may date from
+    // before the stall, and the proposer may already have acted on it.
     if (proposal.number > this.promised) this.doubtReportedTo = proposal.number
     this.promised = proposal.number
     this.sealedAt = this.host.now()

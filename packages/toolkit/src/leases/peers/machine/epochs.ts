@@ -12,10 +12,10 @@ export interface Epoch {
   readonly acceptors: readonly string[]
   readonly minimum: number
   /**
-   * Identifies an unbroken series of epochs, in which each took over the state of the one before.
-   * It is the number of the first epoch, or of the latest epoch that began without a majority of
-   * the previous acceptors. So if both sides of a network split keep deciding, their epochs have
-   * different values.
+   * Lets a process notice that an epoch may lack earlier claims and leases. An epoch normally takes
+   * over the previous epoch's state, and inherits this value. The first epoch uses its own `number`
+   * instead. So does an epoch that begins without a majority of the previous acceptors. If both
+   * sides of a network split keep deciding, their values therefore differ.
    */
   readonly lineage: number
 }
@@ -31,8 +31,9 @@ export interface History {
   /** The number of the latest epoch that is known to have begun, or 0. */
   readonly current: number
   /**
-   * The number of the latest epoch in which a majority of the acceptors has the state of all
-   * earlier epochs, or 0.
+   * The number of the latest established epoch, or 0. An epoch is established once a majority of
+   * its acceptors has copied all earlier claims and leases. The earlier epochs are then no longer
+   * needed.
    */
   readonly established: number
 }

@@ -4,8 +4,8 @@ import type { LeaseTable } from './lease-table.ts'
 import type { Body } from './messages.ts'
 
 /**
- * A period, on the leader's clock, during which one acceptor (voting process) considered all leases
- * of one holder expired.
+ * A period during which a holder's leases were expired at one acceptor (voting process). Both times
+ * are on the leader's clock.
  */
 type Gap = readonly [from: number, to: number]
 
@@ -25,8 +25,9 @@ export class Expiry {
   private readonly table: LeaseTable
   private readonly expire: (owner: string) => void
   /**
-   * For each process whose leases have expired at the leader, the latest period in which they had
-   * also expired at each other acceptor.
+   * What the other acceptors have reported about holders whose leases have expired at the leader.
+   * Maps a holder's id and an acceptor's id to the latest period in which the leases were expired
+   * there.
    */
   private gaps = new Map<string, Map<string, Gap>>()
   private askedAt = Number.NEGATIVE_INFINITY

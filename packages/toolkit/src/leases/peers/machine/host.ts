@@ -40,9 +40,9 @@ export interface Host {
    */
   now(): number
   /**
-   * The monotonic time plus any forward jumps of the wall clock, which reveal that the machine was
-   * suspended. Holders use it so that they do not stop too late. It can still lag if the wall clock
-   * was set back during a suspension.
+   * The clock with which a lease holder decides when to stop. The monotonic clock may stand still
+   * while the machine is suspended, so this clock adds any forward jumps of the wall clock. It can
+   * still miss a suspension if the wall clock was set back meanwhile.
    */
   holderNow(): number
   wallNow(): number
@@ -75,18 +75,16 @@ export interface Host {
    */
   announce(history: History | undefined): void
   /**
-   * Announces to all processes that the current leader has received all claims that this process
-   * brought with it, for example from its side of a network split. After a split heals, processes
-   * wait for these announcements before they make new claims.
-   * @param lineage the `Epoch.lineage` of the current leader's epoch, which differs between the
-   * sides of a split
+   * Tells all processes that the current leader has received the claims that this process won or
+   * stored under other leaders. After a network split heals, processes wait for these announcements
+   * before they make new claims.
+   * @param lineage the current epoch's `lineage`, which identifies the leader's side of the split
    */
   announceMerged(lineage: number): void
   /**
-   * Returns the number that the given process last announced with `announceMerged`. If it equals
-   * the current epoch's `lineage`, the process has delivered its claims from before a network split
-   * to the leader. Returns undefined if the process has announced none. Release 0.3 never announces
-   * one.
+   * Says to which side of a network split the given process has delivered its claims. The result is
+   * the `Epoch.lineage` of that side, as last announced with `announceMerged`. It is undefined if
+   * the process has announced nothing, as is always so with hearsay 0.3.
    */
   mergedInto(id: string): number | undefined
   /**

@@ -114,11 +114,10 @@ export class Leader {
     if (isForeign && lease !== undefined) tokens.addForeign(now, name, request.floor)
     const isOvertaken = isForeign && tokens.isOvertaken(name, request.floor)
     if (isHolder) {
-      // The table already lists this request as the lease's holder, so normally we just confirm the
-      // lease. But the earlier grant may never have reached a quorum, and confirming it would then
-      // amount to a new grant. So while new grants are on hold, confirm the lease only if the
-      // request carries the table's token, which proves that the holder has received the earlier
-      // grant.
+      // This request was granted before, so normally we just confirm the lease. But that grant may
+      // never have reached a quorum, and confirming it would then be a new grant. So while new
+      // grants are on hold, we need proof that the holder received the first one. The proof is the
+      // lease's token, which the holder sends as `floor`.
       const mayGrant = !this.areGrantsOnHold || request.floor === lease.token
       if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
     } else if (isFull || isOvertaken || (owner !== from && this.isClaimed(name, owner))) {
@@ -196,11 +195,10 @@ export class Leader {
     for (const [name, token] of this.tokens.foreignEntries) {
       const lease = table.get(name)
       if (lease === undefined || lease.token === token) continue
-      // If our table has a higher token than the other side of the network split, the holder
-      // normally need not be told. But the table's token may have been raised after an earlier
-      // split, while the holder's work still uses its first, lower token. Only the holder knows
-      // whether that is so. So send it the other side's token anyway, if we learned that token
-      // recently.
+      // A holder whose token is higher than the other side's normally needs no message. But our
+      // table may overstate the token that the holder uses. For example, its work started with
+      // token 5, and an earlier split raised the table's token to 9. The other side's token 7 must
+      // still stop that work. So send every recently learned token, and let the holder compare.
       if (lease.token > token && !this.tokens.isNews(host.now(), name)) continue
       host.send(lease.session.owner, { type: 'check', leases: [[name, lease.ticket, token]] })
     }
@@ -265,8 +263,8 @@ export class Leader {
   ): boolean {
     const { host, epoch } = this
     const half = halfOf(epoch)
-    // With an even number of acceptors, a decision needs only half of the votes. With two
-    // acceptors, the leader's own vote is enough. But ask for a majority if one is reachable, so
+    // With an even number of acceptors, half of the votes can be enough for a decision. With two
+    // acceptors, that is just the leader's own vote. But ask for a majority if one is reachable, so
     // that the decision survives a crash of the leader.
     const quorum = Math.max(half, Math.min(majorityOf(epoch), followers.length + 1))
     const send = (route: readonly number[]): void => {

@@ -86,11 +86,10 @@ interface Renewal {
 }
 
 /**
- * A lease's duration is measured from when its request was sent, so a request that waits in the
- * leader's queue gets a lease that has partly run out. If more than this has run out, the request
- * is sent again to get a fresher grant. The work may block the event loop immediately, and then
- * needs nearly the whole lease to last until its first renewal. This limit only applies to the
- * first grant of a request that may queue. Other grants may be half a lease old.
+ * The maximum age of a grant for a request that may queue. A lease runs from when its request was
+ * sent, so waiting in the leader's queue uses up part of it. But the work may block the event loop
+ * at once, and then needs nearly the whole lease. So if the grant is older than this, the request
+ * is sent again. The next grant, like any other grant, may be up to half a lease old.
  */
 const FRESH_MS = 300
 const RENEW_RETRY_MS = 300
@@ -214,10 +213,10 @@ export class LeaseClient {
     for (const [name, ticket, token] of leases) {
       const known = this.tickets.get(ticket)
       if (known !== undefined && this.held.has(known)) {
-        // If the leader reports a higher token than our work uses, the lease has normally been
-        // granted to another holder during a network split. But the higher token may be our own.
-        // Requesting a held lease again can raise its token, and the reply to that request may not
-        // have reached us yet.
+        // A token above the one that our work uses normally means that another holder got the lease
+        // during a network split. But the token may also be our own, because requesting a held
+        // lease again can raise it. If such a request is still pending, we may not know our new
+        // token yet.
         const isOwn = token === known.token || known.request !== undefined
         known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())
@@ -309,10 +308,10 @@ export class LeaseClient {
   }
 
   /**
-   * Completes the pending renewals whose leases have all been granted anew. That happens when new
-   * acceptors did not know the leases, after a network split or the loss of a majority. The new
-   * grant extends a lease just as a renewal would. Not waiting for the renewal too saves a round
-   * trip, which is slow for a holder that often blocks its event loop.
+   * Completes pending renewals that a new grant has made unnecessary. After a network split or the
+   * loss of a majority, the new acceptors grant our leases again. Such a grant extends the lease
+   * just as a renewal does. Using it saves a round trip, which is slow for a holder that often
+   * blocks its event loop.
    */
   private endCoveredRenewals(now: number): void {
     for (const { token } of this.requesting) if (token > 0) return
@@ -330,9 +329,9 @@ export class LeaseClient {
   }
 
   /**
-   * Whether a new grant has too little of its lease left because this process itself was stalled.
-   * The grant is then released. If we kept asking for a fresher grant, we might be too late each
-   * time, while the leader kept the lease for us and all other waiters starved.
+   * Whether to give up a grant because this process stalled and read it too late. We could ask for
+   * a fresher grant, but a busy process might be late every time. The leader would keep the lease
+   * for us meanwhile, and all other waiters would starve.
    */
   private isTooBusy(
     { token, leaseMs }: Ticket,

@@ -102,7 +102,11 @@ export class LeaseTable {
     return { owners, highestToken: this.highestToken, holdMs, incompleteMs }
   }
 
-  /** @param withLeases if false, only the snapshot's times and its highest token are merged */
+  /**
+   * Merges an acceptor's snapshot into this table.
+   * @param withLeases if false, the leases themselves are skipped. The expiry times, the other
+   * deadlines and the highest token are still merged.
+   */
   merge(now: number, snapshot: Snapshot, withLeases: boolean): void {
     for (const [owner, leftMs, leases] of snapshot.owners) {
       const session = this.extend(owner, now + leftMs)

@@ -8,15 +8,15 @@ const PATIENCE_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
 /**
- * A process's event loop is considered blocked for long once one block has lasted this long. Such a
- * process may answer only one request between two blocks, so the proposer of a new epoch then tries
- * to ask it only once. Waiting for two replies could exceed `PATIENCE_MS`, since gossip also
- * reports each block late.
+ * An event loop block counts as long once it has lasted this long. A process with such blocks may
+ * answer only one request between two of them. Waiting for two replies could then exceed
+ * `PATIENCE_MS`, especially as gossip reports each block late. So the proposer of a new epoch tries
+ * to get by with one reply.
  */
 const LONG_STEP_MS = 3_500
 /**
- * If a process blocks repeatedly, gossip reports it as stuck again within this time after it
- * resumes.
+ * How long we remember that a process had blocked its event loop. A process that blocks repeatedly
+ * is expected to be reported as stuck again within this time.
  */
 const NEXT_STEP_MS = 3_000
 /**
@@ -32,16 +32,15 @@ const WAKING_MS = 1_000
  */
 const REFUTING_MS = 1_000
 /**
- * How long the link to a process that gossip reports as failed or left must have been down before
- * the vote gives up on that process. A link needs at least 1 s to notice that it is down, so an
- * outage of under 5 s is never enough. Gossip alone is not trusted, because it can declare a
- * failure sooner when packets are lost.
+ * Gossip can wrongly declare a process failed when packets are lost. So the vote gives up on a
+ * departed process only once its link has also been down for this long. Detecting a broken link
+ * takes at least 1 s more, so an outage of under 5 s is never enough.
  */
 const UNREACHABLE_MS = 4_000
 /**
- * A leaving process closes its links shortly before it announces in gossip that it has left. If its
- * link had been down for at least this long before that announcement, we assume that the link was
- * broken, and not closed on purpose.
+ * Tells a broken link from one that a leaving process closed on purpose. A leaving process closes
+ * its links just before gossip reports that it has left. If the link went down at least this long
+ * before the report, we assume that it broke.
  */
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
@@ -56,7 +55,7 @@ interface Departure {
   readonly at: number
   /** True if the departed process had no link to this process while it was leaving. */
   readonly wasCutOff: boolean
-  /** True if the process has confirmed gossip's report that it left, with its own `bye` message. */
+  /** True if the process itself has sent a `bye` message, which confirms that it has left. */
   hasEnded?: true
 }
 
@@ -80,11 +79,11 @@ interface Departure {
  */
 export class PeerLiveness {
   private readonly host: Host
-  /** For each process whose status is not `up`, the time since which that has been so. */
+  /** When each process that is not `up` became unresponsive. */
   private readonly silentSince = new Map<string, number>()
   /**
-   * For each process that is `stuck` or `absent`, the time since which it has been. A broken link
-   * does not count here.
+   * When each process became `stuck` or `absent`. A process that is only `unreachable` has no
+   * entry.
    */
   private readonly downSince = new Map<string, number>()
   /**
@@ -186,7 +185,7 @@ export class PeerLiveness {
   }
 
   /**
-   * Records that a process has confirmed gossip's report that it left, with its own `bye` message.
+   * Records the `bye` message of a process. Does nothing unless its departure is already recorded.
    */
   end(id: string): void {
     const departure = this.departed.get(id)
@@ -206,10 +205,10 @@ export class PeerLiveness {
   }
 
   /**
-   * Records a third process's report that process `id` has left. Whether `id` was cut off while it
-   * left is normally judged from our own link to it. But if our gossip does not list `id`, we
-   * cannot tell whether its links worked, so we use the reporter's `wasCutOff`. We also believe a
-   * reporter's `wasCutOff: true` if `id` is unreachable or stuck from our side.
+   * Records another process's report that process `id` has left. `wasCutOff` says whether the
+   * reporter had lost its link to `id` by then. We normally judge that from our own link instead.
+   * But if gossip does not list `id` here, we know nothing about its links, and believe the
+   * reporter. We also believe that `id` was cut off if it does not answer us either.
    */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.departed.get(id)?.how === 'left' || this.hasEnded(id)) return
@@ -257,8 +256,8 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether the vote has given up on this process, so that a new epoch may begin without it even if
-   * no majority of the acceptors remains (a recovery). A broken link alone is never enough
+   * Whether the vote has given up on the process `id`. A new epoch may then begin without it, even
+   * if no majority of the acceptors remains (a recovery). A broken link alone is never enough
    * (invariant 1 of docs/internals/leases.md). Otherwise the processes at both ends of the link
    * would each start a recovery.
    */
@@ -273,11 +272,10 @@ export class PeerLiveness {
     // 3 of docs/internals/leases.md). The report may be out of date if we have just resumed from a
     // stall. And if the process has just sent us a message, it is about to refute the report.
     if (this.isWaking || this.heardAt.has(id)) return false
-    // The link must also have been down for `UNREACHABLE_MS`, or an outage of under 5 s could start
-    // a new epoch without a majority. If gossip declared the process failed, the process has
-    // already had time to refute the suspicion. A false report that it has left comes without such
-    // a warning. So in that case, measure only from the report on, which gives the process time to
-    // refute it.
+    // Also require that the link has been down for `UNREACHABLE_MS`. Otherwise an outage of under 5
+    // s could start a new epoch without a majority. For a report that the process has left, start
+    // counting no earlier than the report, so that the process can refute it. A failed process
+    // needs no such extra time, because it could already refute the suspicion.
     const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
     return this.host.now() - Math.max(this.silentSince.get(id) ?? from, from) >= UNREACHABLE_MS
   }
@@ -314,10 +312,11 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether two of the process's longest recent event loop blocks fit into `durationMs`. A renewal
-   * can span two blocks: one before the request is sent, and one before the reply is read. Each
-   * block must also be shorter than `PATIENCE_MS`. Otherwise the vote would give up on the process
-   * during each block, and if it were an acceptor, that could force a new epoch without a majority.
+   * Whether a process that blocks its event loop can still renew a lease with `durationMs` left. A
+   * renewal can span two blocks: one before the request is sent, and one before the reply is read.
+   *
+   * Blocks of `PATIENCE_MS` or more never fit, because the vote gives up on the process during each
+   * one. If the process were an acceptor, that could force a new epoch without a majority.
    */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)
@@ -341,9 +340,8 @@ export class PeerLiveness {
 }
 
 /**
- * Whether the vote gives up on a process that keeps this status for `PATIENCE_MS`. It does not give
- * up on an `absent` process at once, because gossip may simply not have told us about a new
- * acceptor yet.
+ * Whether a process with this status counts as lost once `PATIENCE_MS` has passed. Even an `absent`
+ * process gets that time, because it may be a new acceptor that gossip has not reported yet.
  */
 function isDown(status: Status): boolean {
   return status === 'stuck' || status === 'absent'

@@ -56,8 +56,8 @@ export class Machine {
   private readonly tokens = new Tokens()
   private leading: { readonly leader: Leader; readonly followers: Followers } | undefined
   /**
-   * When this process last stopped voting and sent its state to the proposer of a new epoch, on the
-   * holder's clock.
+   * When this process last stopped voting and sent its state to the proposer of a new epoch,
+   * according to `host.holderNow()`.
    */
   private reportedAt = Number.NEGATIVE_INFINITY
   private sweptAt = Number.NEGATIVE_INFINITY
@@ -153,7 +153,10 @@ export class Machine {
     return this.owners.filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
   }
 
-  /** The missing acceptors whose claims might be lost if a new epoch began now without them. */
+  /**
+   * The missing acceptors whose claims might be lost if a new epoch began now without them. If no
+   * epoch is known, any failed process may have been an acceptor, so all of those are returned.
+   */
   get missingAcceptors(): string[] {
     const { epochs, host, liveness } = this
     const acceptors = epochs.current?.acceptors
@@ -183,9 +186,9 @@ export class Machine {
       this.acceptor.table.sweep(now)
       this.tokens.sweep(now)
       this.replication.sweep()
-      // Keep the records of all departed processes until we know an epoch. Any failed process may
-      // have begun an epoch that we never heard of, and the proposer of the first epoch must be
-      // told about such processes.
+      // Do not sweep the records of departed processes until we know an epoch. One of those
+      // processes may have begun an epoch that we never heard of. Whoever proposes the first epoch
+      // needs our records to warn that claims may be lost.
       if (this.epochs.current !== undefined) this.liveness.sweep()
       if (!this.isWaking) this.acceptor.askAboutDoubt()
     }
@@ -280,9 +283,9 @@ export class Machine {
     for (const id of message.left) {
       const wasCutOff = message.cutOff?.includes(id) === true
       this.liveness.hearOfGoodbye(id, wasCutOff)
-      // `left` normally lists the processes that have confirmed their exit, and those in `cutOff`.
-      // But releases before 0.5, which send no `cutOff`, also list processes that only gossip
-      // reported as left. So their list does not prove that a process has ended.
+      // A process in `left` but not in `cutOff` has confirmed its exit, so record that it has
+      // ended. Senders older than hearsay 0.5 are the exception. They send no `cutOff`, and their
+      // `left` also includes unconfirmed reports from gossip.
       if (message.cutOff !== undefined && !wasCutOff) this.liveness.end(id)
     }
     this.learn(message.history)
@@ -304,12 +307,13 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // During a change of epoch, this process reports its claims and leases to the proposer of the
-    // new epoch. If we accepted a vote that arrives after that report, we would win a claim or
-    // lease that the report lacks. A new epoch that begins without a majority of the previous
-    // acceptors might then never learn of it (invariant 3 of docs/internals/leases.md). So ignore
-    // the vote, unless it is for a lease that we already hold. Accept a vote for a request that was
-    // repeated after the report, because the proposal may have been abandoned.
+    // Do not win a claim or lease after we have reported our state to the proposer of a new epoch.
+    // The report would lack that win. If the new epoch begins without a majority, it may never
+    // learn of the win (invariant 3 of docs/internals/leases.md).
+    //
+    // Two kinds of vote still count. A vote for a lease that we already hold wins nothing new. And
+    // a request sent after the report must be able to succeed, because the proposal may have been
+    // abandoned.
     const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
     if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)

@@ -10,13 +10,13 @@ import type { ProposerParts } from './proposer.ts'
  */
 export class Merging {
   /**
-   * The epochs that this process followed on its own side of a network split, and whose claims the
-   * new leader may still lack.
+   * The epochs from this process's side of a network split. Each stays in the list for as long as
+   * we wait for its claims to reach the new leader.
    */
   unmerged: readonly Epoch[] = []
   private readonly parts: ProposerParts
   private readonly log: ClaimLog
-  /** The log position up to which the leader may be missing claims, or 0 if it has them all. */
+  /** The leader must still copy our claim log up to this position. 0 if nothing is outstanding. */
   private unoffered = 0
 
   constructor(parts: ProposerParts, log: ClaimLog) {

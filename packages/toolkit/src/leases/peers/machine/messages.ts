@@ -59,7 +59,7 @@ export interface Chain {
    */
   readonly quorum: number
   /**
-   * The acceptors that have voted, and in `route` those that have yet to vote, as indexes into the
+   * The acceptors that have voted. `route` lists those that vote next. Both hold indexes into the
    * epoch's list of acceptors.
    */
   readonly voters: readonly number[]
@@ -73,8 +73,8 @@ export interface Chain {
 interface Acquire {
   readonly name: string
   /**
-   * The id of the requesting process. If that process asks on behalf of a process of an older
-   * release, this identifies the holder in the older process.
+   * The id of the requesting process. A process can also request a lease for a member that runs
+   * hearsay 0.1 or 0.2. This is then the holder id from that member's request.
    */
   readonly owner: string
   /** A number that identifies the request among all requests of the same owner. */
@@ -170,8 +170,10 @@ export interface Bodies {
   /**
    * Asks a lease holder whether it still wants these leases. The holder replies with `release` for
    * each lease that it has given up. It confirms a lease with `held` only if it was asked about
-   * that lease alone. If an entry's token is higher than the token that the holder's work uses, the
-   * other side of a network split has normally granted the same name since.
+   * that lease alone.
+   *
+   * After a network split, an entry may carry the other side's higher token. That tells the holder
+   * that it has lost the lease.
    */
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }
@@ -217,8 +219,8 @@ export interface Bodies {
     readonly isLast: boolean
     readonly known: VersionVector
     /**
-     * After a network split, the fencing tokens that the sender knows to have been granted outside
-     * the current leader's part of the cluster. Version 0.3 omits them.
+     * Fencing tokens that the other side of a network split has granted. They are passed on so that
+     * the leader can stop holders with lower tokens. Version 0.3 omits them.
      */
     readonly tokens?: readonly TokenEntry[]
   }

@@ -23,8 +23,9 @@ export interface Outcome {
 
 const RETRY_MS = 500
 /**
- * After a majority of the acceptors was lost, how long the new acceptors report in `health()` that
- * claims may be missing. It is short enough not to trigger an alert that waits for a minute.
+ * How long `health()` reports that claims may be missing after a majority of the acceptors was
+ * lost. The health guide advises alerting after a minute of `degraded`, so this alone raises no
+ * alert.
  */
 const INCOMPLETE_MS = 30_000
 
@@ -46,8 +47,8 @@ const INCOMPLETE_MS = 30_000
 export class Proposer {
   proposal: Epoch | undefined
   /**
-   * True if other processes may not object to the new epoch, because this process is the current
-   * leader or an earlier proposer has given up.
+   * If true, other processes cannot veto the new epoch. It is set if this process is the current
+   * leader, or if an earlier proposer has given up.
    */
   readonly isForced: boolean
   private readonly parts: ProposerParts
@@ -56,8 +57,8 @@ export class Proposer {
   private readonly askedAt = new Map<string, number>()
 
   /**
-   * @param round the number of the first round. It and `round + 1` distinguish this attempt's
-   * replies from those of other attempts.
+   * @param round the id of this attempt's first round of requests. The second round uses `round +
+   * 1`. Replies echo the id, so that late replies to another round can be ignored.
    */
   constructor(parts: ProposerParts, round: number, isForced: boolean) {
     this.parts = parts
@@ -128,12 +129,13 @@ export class Proposer {
   }
 
   /**
-   * Whether to skip the leader's reply in the first of the two rounds of requests. We do so if the
-   * leader's event loop has long been blocked, and the leader and this process are the only
-   * acceptors. Such a leader replies only once between two blocks, so two rounds would cost two
-   * blocks. The first round is a trial run, so that other acceptors do not stop voting for an
-   * attempt that then fails, and here there is no third acceptor. The second round still waits for
-   * the leader.
+   * Whether to start the second round of requests without the leader's reply to the first. A leader
+   * that blocks its event loop for long replies only once per block, so skipping one reply saves a
+   * block.
+   *
+   * The first round is only a trial. It keeps other acceptors from pausing their votes for an
+   * attempt that then fails. So we skip it only if the leader and this process are the only
+   * acceptors. The second round still waits for the leader.
    */
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
@@ -154,8 +156,9 @@ export class Proposer {
   }
 
   /**
-   * Sends or repeats the request for each process's state. Processes that have replied are asked
-   * again too, so that they know this attempt is still running and do not start their own.
+   * Asks the old and the new acceptors for their state, or all processes if there may be an unknown
+   * epoch. Processes that have replied are asked again too, so that they know this attempt is still
+   * running and do not start their own.
    */
   private ask(): void {
     const { host, replication } = this.parts
@@ -226,9 +229,9 @@ export class Proposer {
     // a majority of the previous acceptors. Until then it has not met all members, and those
     // members may already have an epoch (invariant 3).
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // Unlike in `hasEnough`, acceptors that were stalled for long do count towards a majority here,
-    // because we have asked all processes. If another epoch had begun during the stall, some reply
-    // would have reported it.
+    // Here, even an acceptor that has had a long stall counts towards a majority. It may have
+    // missed a new epoch, but we have asked all processes, and one of them would have reported that
+    // epoch.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
@@ -270,9 +273,9 @@ export class Proposer {
       // the only one left that knows the claim, unless the missing acceptors handed their claims
       // over.
       if (!this.hasHalf(epoch)) return this.lostWithClaims(epoch).length > 0
-      // At least half of the acceptors have replied. If that is not a majority, the leader and the
-      // rest of the other half may have decided claims that no reply mentions. And if that leader
-      // left while it had no link to us, it may have handed those claims to the process `id`.
+      // Suppose that exactly half of the acceptors have replied, and the leader is in the other
+      // half. That half may have decided claims on its own. If the leader then left without a link
+      // to us, it may have handed those claims to the process `id`.
       return liveness.handoverOf(epoch.acceptors[0]) === 'elsewhere' && !this.hasMajority(epoch)
     })
   }
@@ -286,35 +289,33 @@ export class Proposer {
   }
 
   /**
-   * Whether other processes may have begun an epoch that we do not know. This is ruled out only if
-   * each earlier epoch still has a quorum of acceptors that are not lost and have reported no long
-   * stall. Without such a quorum, other processes may have given up on that epoch and replaced it.
+   * Whether other processes may have begun an epoch that we do not know. They can give up on an
+   * epoch and replace it if too many of its acceptors are lost or have stalled. That is ruled out
+   * only if each earlier epoch still has a quorum without those acceptors.
    */
   private mayHaveUnknownEpoch(): boolean {
     return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
   }
 
   /**
-   * Whether the replies show that the `silent` processes, which have not replied, have not begun an
-   * epoch of their own. They could have done so in two ways: with a majority of the previous
-   * acceptors (a normal change of epoch), or without one (a recovery).
+   * Whether we can rule out that the `silent` processes have begun an epoch of their own. They have
+   * not replied, so we judge from the other replies. An epoch can begin in two ways: with a
+   * majority of the previous acceptors (a normal change), or without one (a recovery).
    */
   private canDoWithout(silent: readonly Peer[]): boolean {
     const { earlier } = this
-    // A normal change of epoch involves a majority of the previous acceptors. So if half of those
-    // acceptors have replied, at least one of them took part in any such change, and would have
-    // reported it. If there is no earlier epoch, this argument fails: the processes that have not
-    // replied could have begun the very first epoch on their own.
+    // A normal change of epoch needs a majority of the previous acceptors, and any half of them
+    // overlaps that majority. So once half have replied, one of them would have reported such a
+    // change. The first epoch has no previous acceptors, so the replies cannot rule it out.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
-    // A recovery (a new epoch that begins without a majority) waits for every acceptor that is
-    // running. So if an acceptor that has not been stalled has replied, it would have reported any
-    // recovery.
+    // A recovery (a new epoch that begins without a majority) asks every process that gossip lists.
+    // So an acceptor that has not stalled would have been asked, and its reply would have told us.
     const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     if (earlier.every(({ acceptors }) => acceptors.some(wasAwake))) return true
-    // Every acceptor that replied has been stalled, so the processes that have not replied may have
-    // begun an epoch in the meantime. If our links to them broke only during our own stall, the
-    // links will reconnect, so keep waiting. A link that broke earlier may stay down forever. We
-    // treat that as a network split, and continue without those processes.
+    // In some epoch, every acceptor that replied has stalled, and may have missed a recovery by the
+    // silent processes. If they fell silent only during or after our own stall, expect their links
+    // to reconnect, and keep waiting. A link that broke earlier may stay down forever. We treat
+    // that as a network split, and continue without those processes.
     return silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
   }
 
@@ -396,11 +397,11 @@ export class Proposer {
   }
 
   /**
-   * Whether the new epoch must grant no new lease for the length of one lease. With a `minimum`
-   * above 1, we promise that a holder stops before its lease is granted again, even across a
-   * network split (invariant 4). If the replies may lack earlier decisions, an unreachable process
-   * may hold a lease that we do not know. That holder cannot get `minimum` votes to renew, so it
-   * stops within one lease length.
+   * Whether the new epoch must wait for unknown leases to expire before it grants new ones. With a
+   * `minimum` above 1, a holder must stop before its lease is granted again, even across a network
+   * split (invariant 4). But if the replies are incomplete, an unreachable process may hold a lease
+   * that we do not know. That holder cannot get `minimum` votes to renew, so waiting for the length
+   * of one lease is enough.
    */
   private mustWaitOut(proposal: Epoch): boolean {
     if (proposal.minimum === 1) return false
@@ -410,8 +411,8 @@ export class Proposer {
   }
 
   /**
-   * Returns the unresponsive and failed processes, as long as this process knows no epoch. They may
-   * have begun an epoch that none of the replying processes has heard of.
+   * Returns the unresponsive and failed processes that may have begun an epoch without our
+   * knowledge. This only matters for the first epoch, so the list is empty once we know any epoch.
    */
   private possibleFounders(): string[] {
     const { host, epochs, liveness } = this.parts

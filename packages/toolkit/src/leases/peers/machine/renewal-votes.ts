@@ -14,8 +14,8 @@ export class RenewalVotes {
   private readonly liveness: PeerLiveness
   private readonly tally = new Tally()
   /**
-   * The send time of the latest renewal that was confirmed by an acceptor with no recent long
-   * stall. After such a stall, an acceptor cannot be sure that its epoch is still current.
+   * The send time of the latest renewal that a trustworthy acceptor has confirmed. An acceptor is
+   * not trustworthy after a long stall, because its epoch may have been replaced meanwhile.
    */
   private vouchedFor = Number.NEGATIVE_INFINITY
 
