@@ -29,11 +29,11 @@ export { Servers } from './runtime/servers/servers.ts'
 
 export interface ConnectOptions {
   /**
-   * The TCP port for links. Default: the first free one of the 100 ports from the gossip port +
-   * 1000, or any free port if all of them are taken.
+   * The TCP port for links, the direct connections between processes. Default: the gossip port plus
+   * 1000, or the next free port. If 100 ports in a row are taken, any free port is used.
    */
   readonly linkPort?: number | undefined
-  /** The link port that peers connect to, if the port is mapped. */
+  /** The value of `linkPort` as peers see it, if the port is mapped, as with `docker -p`. */
   readonly advertiseLinkPort?: number | undefined
   readonly logger?: Logger
   /**

@@ -31,8 +31,8 @@ export interface MapAnswer {
 }
 
 /**
- * Whether a member has finished copying the replicated maps and is ready, and whether its
- * application has opened the map that the request names.
+ * A member's reply about one map. `hasMaps` means that the member is ready and has a replica of the
+ * maps. `isOpen` means that its application has opened this map.
  */
 interface MapStatus {
   readonly hasMaps: boolean

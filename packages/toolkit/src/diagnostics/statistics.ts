@@ -25,7 +25,7 @@ export type { LinkState }
 export interface ClusterStats extends RequestStats {
   /** The number of current members, including this process. */
   readonly members: number
-  /** How long the main thread has been blocked, or how long it was last blocked. */
+  /** The current or most recent event loop lag of the main thread. */
   readonly lagMs: number
   /** The open connections with other processes. */
   readonly links: readonly LinkState[]

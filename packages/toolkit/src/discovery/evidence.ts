@@ -33,9 +33,9 @@ export function isConclusive({ failure, outcomes }: Round): boolean {
 }
 
 /**
- * Whether a process that starts later will find this process. That is so if the source lists this
- * process, or a member that we have joined. The result is also true if the source lists only
- * loopback addresses, so that startup on a single machine does not wait.
+ * Whether a process that starts later can find this process through the source. The source must
+ * list either our own address or the address of a member that we have joined. A list of only
+ * loopback addresses also counts, so that startup on a single machine does not wait.
  */
 export function isListed({ outcomes }: Round): boolean {
   if (outcomes.some(({ result }) => result === 'self' || result === 'joined')) return true

@@ -26,7 +26,8 @@ export interface Circumstances {
 
 /**
  * Chooses the discovery method for `join: 'auto'` from the environment.
- * @throws HearsayError ERR_DISCOVERY on a platform that offers no automatic way to find peers
+ * @throws HearsayError ERR_DISCOVERY on Kubernetes, ECS, Heroku and serverless platforms, if
+ * neither HEARSAY_JOIN nor a coordinator is set
  */
 export function discover(
   environment: Environment,

@@ -45,11 +45,10 @@ const LOOKUP_TIMEOUT_MS = 10_000
  */
 const SUGGESTED_MS = 1_000
 /**
- * If one source is known to list every process, dead addresses from the other sources should not
- * delay joining. We still wait for those sources for this long after startup, and at least until
- * their first lookup and join attempts have finished. The reason is that they may list an agent
- * that has the only copy of the maps. The time allows for a DNS resolver that retries a lost query
- * after 5 s.
+ * How long after startup a failing source can delay joining, even though another source lists every
+ * process. The failing source may list an agent that has the only copy of the maps. The time allows
+ * a DNS resolver to retry a lost query after 5 s. We always wait for each source's first lookup and
+ * join attempts, even if they take longer.
  */
 const REDUNDANT_MS = 6_000
 /**
@@ -64,7 +63,8 @@ const OUTAGE_MS = 5_500
  */
 const SEED_GRACE_MS = 700
 /**
- * A process that has met a peer but is still joining after this time logs what it is waiting for.
+ * How long joining normally takes at most. Until then, a process that has met a peer does not warn
+ * about unreachable addresses.
  */
 const USUAL_JOIN_MS = 15_000
 
@@ -81,12 +81,13 @@ interface Poll {
   /** The time at which the lookup for the result in `round` began. */
   roundAt: number
   /**
-   * The time since which some non-loopback address has refused connections in every poll, while
-   * every listed address gave a definite result (see `isConclusive`). Undefined if the latest poll
-   * does not fit that pattern.
+   * When non-loopback addresses began to refuse connections. A round without such a refusal clears
+   * this time, and so does an inconclusive round (see `isConclusive`).
    */
   refusedSince?: number | undefined
-  /** The start time of the last lookup after which we reached every listed non-loopback address. */
+  /**
+   * The start time of the latest round that reached all listed addresses, apart from loopback ones.
+   */
   reachedAllAt?: number
   isWaiting?: boolean
   /** Cancels the running lookup, or the wait for the next one. */

@@ -5,8 +5,8 @@ import { sleep } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
 /**
- * The request that asks a process whether it has called `claim` with a key. The name is part of the
- * wire format.
+ * The request that asks a process whether it has recently tried to claim a key. The name is part of
+ * the wire format.
  */
 const CALLED = 'hearsay:claim-called'
 /**
@@ -16,8 +16,8 @@ const CALLED = 'hearsay:claim-called'
 const MAX_KEYS = 10_000
 const SWEEP_MS = 60_000
 /**
- * The longest that a leaving process waits for another process to call `claim` with the same key,
- * since that process's scheduler may fire a little later. The wait fits into the one second that a
+ * How long a leaving process waits for another process to try to claim the same key. That process's
+ * scheduler may fire a little later. The wait stays under one second, which may be all that a
  * process gets to shut down after a termination signal.
  */
 const PATIENCE_MS = 800
@@ -50,8 +50,9 @@ export class ClaimCalls {
   }
 
   /**
-   * Resolves with whether this or another process has called `claim` with the key. Such a process
-   * runs the job, finds the key taken, or logs a warning, so the job is not skipped silently.
+   * Resolves with whether any process has recently tried to claim the key. If so, the job is not
+   * skipped silently: that process either runs it, finds the key taken, or logs a warning. Calls
+   * that a process makes while it is leaving do not count.
    */
   async isCalledAnywhere(key: string, timeoutMs: number): Promise<boolean> {
     const { node } = this

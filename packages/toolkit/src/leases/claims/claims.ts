@@ -30,8 +30,9 @@ export interface ClaimOptions {
 export interface ClaimStats {
   readonly won: number
   /**
-   * The number of calls that lost: another call held the key, or this process was leaving and
-   * another call had already tried to claim the key.
+   * The number of calls that lost because another call held the key. A leaving process does not
+   * compete for keys, so its calls also count as lost if an earlier call here, or a call in another
+   * process, has tried to claim the key.
    */
   readonly lost: number
   /**

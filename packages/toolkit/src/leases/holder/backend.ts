@@ -75,10 +75,8 @@ export class Backend implements Feature {
   private lookupProblem: string | undefined
   private calls = 0
   /**
-   * Until this time, the process does not queue for locks at the leader of the peers' vote. If the
-   * process reached the front of a queue and its store call then timed out, every other waiter
-   * would be delayed. So after a failed call, the process stays out of the queues for twice as long
-   * as that call took, up to twice `ATTEMPT_MS`.
+   * After a failed store call, this process stays out of the peers' lock queues until this time.
+   * Otherwise a hanging coordinator would make it hold up all other waiters whenever its turn came.
    */
   private skipsTurnsUntil = Number.NEGATIVE_INFINITY
   /**
@@ -157,9 +155,8 @@ export class Backend implements Feature {
   }
 
   /**
-   * Reads this application's record at the coordinator, and updates its `isEstablished` flag (every
-   * process uses the coordinator). Waits briefly for the write, because a short script may exit
-   * right afterwards.
+   * Records at the coordinator whether all processes now use it (the `isEstablished` flag). Waits
+   * briefly for the write, because a short script may exit right afterwards.
    */
   async register(): Promise<void> {
     const { coordinator, node } = this
@@ -178,11 +175,12 @@ export class Backend implements Feature {
   }
 
   /**
-   * Whether this process has a coordinator, but must also wait for locks in the queue that the
-   * processes without a coordinator use. That queue is kept by the leader of the peers' vote. The
-   * value stays false until every lease held at the coordinator has also been registered with the
-   * peers. Before that, the peers could grant a lock that is still held, and its holder would lose
-   * the lease.
+   * Whether this process must queue for locks at the peers although it has a coordinator. That is
+   * needed while some processes run without the coordinator.
+   *
+   * This process queues only once the peers know all the leases that it holds at the coordinator.
+   * Before that, they could grant a lock that it still holds, and the running work would lose its
+   * lease.
    */
   get sharesQueue(): boolean {
     if (this.coordinator?.switch.machine.state !== 'registered') return false
@@ -213,8 +211,9 @@ export class Backend implements Feature {
     const { view, self, minimum } = this.node
     const hasJoined = view.statusOf(self.name)?.rank !== undefined
     const { isUnsure, hasResolved } = this.joining
-    // If every process uses the coordinator, this process need not have finished joining. It still
-    // waits until `joinCluster` resolves, so that it first meets the members that it can reach.
+    // A process normally has to finish joining before it can win anything. That is unnecessary if
+    // every process uses the coordinator. It then waits only until `joinCluster` resolves, which
+    // gives it time to meet the reachable members.
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)

@@ -1,8 +1,7 @@
-// A lease request that got no answer may still reach the store at any later time, and must not
-// affect a lease that is granted afterwards. Every request names a holder id, and a store only acts
-// on the lease of that holder. So each attempt uses a new holder id, and work only runs under an id
-// whose first and only request was answered. A late request then never names the holder of running
-// work.
+// A lease request that timed out may still reach the store at any later time. It must not affect a
+// lease that was granted in the meantime. Holder ids prevent that, because a request can only
+// change the lease of the holder that it names. Each attempt uses a new holder id. If the attempt
+// gets no answer, no work ever runs under that id, so its late request is harmless.
 import { Expiring } from '../../common/expiring.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
@@ -30,9 +29,11 @@ export class Grants {
   }
 
   /**
-   * Makes one attempt to acquire a lease on each name. Rejects if the store gives no answer, or if
-   * this process has yet to copy the shared maps. The duration of each granted lease is measured
-   * from `sentAt`.
+   * Makes one attempt to acquire a lease on each name. The duration of each granted lease is
+   * measured from `sentAt`.
+   *
+   * Rejects if the store gives no answer. Also rejects while this process is still copying the
+   * shared maps, because its work would miss the previous holder's writes.
    */
   async acquire(
     names: readonly string[],
@@ -66,10 +67,11 @@ export class Grants {
   }
 
   /**
-   * Cleans up after lease requests that got no answer: repeats each request to learn its token, and
-   * releases the lease if the store grants it. Returns the names that other holders have. The
-   * unanswered requests for those names stay on record, because they may still reach the store
-   * later.
+   * Releases the leases that the store may have granted to unanswered requests. A release needs the
+   * lease's token, so each request is first sent again to get that token.
+   *
+   * Returns the names that other holders have. We keep remembering our requests for those names,
+   * because they may still reach the store later.
    */
   private async withdraw(requests: readonly LeaseRequest[]): Promise<Set<string>> {
     const leases = await this.send(requests)

@@ -15,8 +15,8 @@ export class Holding {
   readonly held: HeldLease
   readonly acquiredAt: number
   /**
-   * How far this process's writes to shared maps had got when the lease was acquired. Writes after
-   * this position may come from the lease's work, so they are sent to the peers before the release.
+   * The position in this process's map writes at the time of the grant. Later writes may come from
+   * the lease's work, so they are sent to the peers before the release.
    */
   readonly writeMark: number
   /**

@@ -18,9 +18,8 @@ const TICK_MS = 250
  */
 const STEP_MS = 2_500
 /**
- * The fraction of a lease for which its holder may block the event loop, if that is longer than
- * `STEP_MS`. The fraction applies to the store's lease length or the `leaseMs` option, whichever is
- * shorter.
+ * With a long lease, a holder may block the event loop for this fraction of the lease, instead of
+ * only `STEP_MS`. See `longestStepMs` for which lease length counts.
  */
 const STEP_SHARE = 0.4
 
@@ -48,10 +47,11 @@ function longestStepMs(leaseMs: number, configuredMs: number): number {
 }
 
 /**
- * Returns the interval between renewals, which is at most a quarter of the lease. A holder that
- * repeatedly blocks the event loop sends the renewal after one block (a "step"), and reads the
- * reply after the next. So two steps should fit between the time at which the renewal is due and
- * the lease's deadline. If the lease is too short for that, the interval is a quarter of the lease.
+ * Returns the interval between renewals, which is at most a quarter of the lease.
+ *
+ * A holder may block the event loop repeatedly. One block can delay sending the renewal, and the
+ * next can delay reading the reply. So the renewal is due early enough to leave time for two
+ * blocks, unless the lease is too short for that.
  */
 function renewalIntervalMs(leaseMs: number, configuredMs: number): number {
   const slackMs = SAFE_SHARE * leaseMs - 2 * longestStepMs(leaseMs, configuredMs) - TICK_MS
@@ -104,11 +104,12 @@ export class Leases implements Feature, Holder {
     this.clock = clock
     this.grants = grants
     this.writes = writes
-    // If the peers vote on leases, renew at once when the membership changes, for two reasons.
-    // First, a new voting process of an older release only learns of a lease from its renewals, and
-    // should learn of it before the voting processes that know the lease are gone. Second, a
-    // renewal registers a coordinator's leases with the peers, and a new process without the
-    // coordinator has to wait until that has happened.
+    // When the membership changes, the peers may need to learn of our leases, so renew at once.
+    // There are two cases:
+    // - A new voter of an older release learns of a lease only from its renewals. That must happen
+    //   before the voters that know the lease are gone.
+    // - A new process without the coordinator waits until the peers know the leases that we hold at
+    //   the coordinator. A renewal tells them.
     node.view.changes.add(() => {
       if (!backend.involvesPeers) return
       this.isUrgent = this.holdings.size > 0
@@ -205,9 +206,9 @@ export class Leases implements Feature, Holder {
     holding.extend(since, this.backend.leaseMs)
     this.holdings.add(holding)
     this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
-    // If the grant arrived late, this process probably blocks its event loop for long periods. The
-    // next timer may be just as late, so renew now. Renew all leases together, because a separate
-    // renewal of this lease could occupy the connection that is needed to renew the rest.
+    // A late grant suggests that this process blocks its event loop for long periods. The renewal
+    // timer might then fire too late to keep the lease, so renew now. Include all leases, because a
+    // separate renewal of this one could occupy the connection that the others need.
     if (this.now() - since > this.backend.leaseMs / 4 && !this.hasOldGrant) {
       this.hasOldGrant = true
       void Promise.resolve().then(() => {
@@ -280,9 +281,9 @@ export class Leases implements Feature, Holder {
     }
     const isDue =
       this.isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
-    // If the event loop was blocked while a renewal was in flight, that renewal extends the leases
-    // only from before the block, which may not be enough to keep them. So if the peers take part
-    // in decisions, send a new renewal without waiting for the reply.
+    // A renewal extends the leases from the time at which it was sent. After a long block of the
+    // event loop, the renewal in flight may be too old to save them. If the peers vote on leases,
+    // we then send a new one without waiting for the reply.
     const isStale = this.backend.involvesPeers && now > this.renewedAt + this.backend.leaseMs / 3
     const mayRenew = this.renewals === 0 || isStale || wasBusy
     if (isDue && live.length > 0 && mayRenew) void this.renew(live)

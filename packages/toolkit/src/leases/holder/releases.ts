@@ -109,9 +109,10 @@ export class Releases implements Feature, Releaser {
   }
 
   /**
-   * Whether neither gossip nor the coordinator knows another process. Only then may an exiting process
-   * release a lease whose work still runs. Even a process that is leaving, or that gossip does not
-   * reach, could otherwise start the same work before this process has ended.
+   * Whether neither gossip nor the coordinator knows another process. Only then may an exiting
+   * process release a lease whose work still runs. Any other process could start the same work
+   * before this one has ended. That includes processes that are leaving, or that gossip does not
+   * reach.
    */
   private get isAlone(): boolean {
     return this.node.membership.peers.length === 0 && !this.backend.listsOtherProcess

@@ -38,8 +38,8 @@ export interface Reference {
 }
 
 /**
- * Resolves with whether this process sees a member's writes to the store. Used for members that do
- * not answer requests to claim a test key.
+ * Resolves with whether a member's writes show up in this process's store. This is the fallback
+ * check for members of version 0.3, which cannot take part in the trial of `CopyCheck`.
  */
 export type WriteCheck = (member: string) => Promise<boolean>
 
@@ -66,7 +66,8 @@ export class CopyCheck {
   private due: { readonly instance: string | undefined; readonly at: number } | undefined
   private running: Promise<void> | undefined
   /**
-   * Settles when requests for claims and leases no longer need to wait for the running store check.
+   * New claims and leases wait for this promise while the first check runs. It does not wait longer
+   * than `PATIENCE_MS` for the other process to answer.
    */
   private awaited: Promise<unknown> | undefined
   private hasAsked = false
@@ -106,9 +107,11 @@ export class CopyCheck {
   }
 
   /**
-   * Delays this process's first claims and leases until its store has been compared with another
-   * process's store, or until that process has been silent for `PATIENCE_MS`. Rejects if the caller
-   * has to retry later: the store has failed, or the slower check for version 0.3 has not finished.
+   * Holds back this process's first claims and leases until its store has been compared with that
+   * of another process. Waits at most `PATIENCE_MS` for that process to answer.
+   *
+   * Rejects if the store fails, or while the slower check for version 0.3 is running. The caller
+   * should then retry later.
    */
   async settled(): Promise<void> {
     const [first] = this.parts.references()

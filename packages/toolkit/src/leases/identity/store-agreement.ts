@@ -22,9 +22,9 @@ const TICK_MS = 1_000
 const REFRESH_MS = 60_000
 const REFRESH_IN_CONFLICT_MS = 5_000
 /**
- * How long a process that has already joined waits after announcing which store it uses, before it
- * asks for claims or leases. The wait lets processes that announce at the same moment notice that
- * their stores differ.
+ * Two running processes may announce different stores at the same moment. To notice such a
+ * conflict, a process waits this long after its announcement before it asks for claims or leases. A
+ * process that is still joining skips the wait.
  */
 const ANNOUNCE_MS = 250
 /**
@@ -37,8 +37,8 @@ interface Announcement {
   readonly id: string
   readonly location: string
   /**
-   * True if the process wins no claims or leases, because other processes were already using
-   * another store.
+   * True if the process has stopped competing for claims and leases, because other processes were
+   * using a different store first.
    */
   readonly yields: boolean
   readonly server?: string | undefined
@@ -117,9 +117,9 @@ export class StoreAgreement {
     // Keep reading the record while this process is joining, because another process may set
     // `isEstablished` (every process uses the coordinator) at any moment.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
-    // While this process reaches fewer than `minimum` processes, read the record on every tick. The
-    // network may be split, and a process that we cannot reach may clear `isEstablished`, which
-    // means that the coordinator alone may no longer grant claims and leases.
+    // If we reach fewer than `minimum` processes, the network may be split. A process without the
+    // coordinator could then start on the other side, unseen by us. Its peers would clear
+    // `isEstablished` in the record, so we read the record on every tick.
     const isDue = isAwaited || !reachesMinimum(this.node)
     const intervalMs = this.otherStoreUsers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
     if (!isStarted || (!isDue && clock.now() < this.readAt + intervalMs)) return
@@ -145,8 +145,8 @@ export class StoreAgreement {
   }
 
   /**
-   * @throws OtherStoreError if, at any time in the last `periodMs`, this process was barred from
-   * winning claims and leases because other processes use a different store
+   * Checks that this process has not had to give way to processes with a different store.
+   * @throws OtherStoreError if it has had to at any time in the last `periodMs`
    */
   check(periodMs: number): void {
     if (this.own?.yields) throw new OtherStoreError(this.describe(this.own))
@@ -251,11 +251,10 @@ export class StoreAgreement {
   }
 
   /**
-   * Returns the members that use a different store according to gossip, but whose full announcement
-   * has not arrived over a link. Such a member may be winning claims and leases at its store, and
-   * its age is unknown. It gets a rank that makes its store take precedence over ours in two cases:
-   * this process has not joined yet, or has already stopped winning claims and leases because of a
-   * store conflict.
+   * Returns the members that gossip a different store, but whose full announcement has not arrived.
+   * Such a member may already be winning claims and leases at its store. We do not know its age, so
+   * we rank it after all processes that have joined. This process therefore gives way to it only if
+   * it has not joined yet, or is already giving way (`yields`).
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node
@@ -267,27 +266,25 @@ export class StoreAgreement {
   }
 
   /**
-   * Chooses the processes whose database this process tests against its own, to detect that one
-   * database is a copy of the other, such as a restored snapshot. A process normally picks the
-   * processes that `byPrecedence` sorts before it, which are usually the older ones. So every
-   * process is compared with the first process in that order, directly or through other processes.
+   * Chooses the processes with which we check that our database is not a copy of theirs, such as a
+   * restored snapshot. We normally choose those that `byPrecedence` sorts before us, usually the
+   * older ones. If C checks with B, and B checks with A, all three are known to share A's database.
    */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
     const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
-    // A process of version 0.3 cannot detect that its store is a copy. So if the stores differ,
-    // this process must be the one that stops winning claims and leases. We compare the stores by
-    // watching for that process to renew its row in our store's process list, which only works
-    // until it leaves.
+    // Version 0.3 cannot detect a copied store, and so never gives way. This process must therefore
+    // run the check, and give way if the stores differ. The check watches for the 0.3 process to
+    // renew its row in our store's process list, so it works only until that process leaves.
     const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
     const isWatched =
       older !== undefined &&
       older.location !== self.location &&
       this.registry.listedUntil !== undefined &&
       this.node.view.active.some(({ name }) => name === older.name)
-    // If this process has moved to another database server, it tests its store against the
-    // processes that stayed on the former server, even if they are younger. So if the new server is
-    // only a copy, this process is the one that stops winning claims and leases.
+    // The process that runs the check is the one that gives way if it finds a copy. If we have
+    // moved to another database server, that process should be ours. So we check with the processes
+    // that stayed on the former server, even if they are younger.
     const hasStayed = ({ server, yields }: Announcer): boolean =>
       !yields && server !== undefined && server === this.formerServer
     const ahead = [
@@ -338,9 +335,8 @@ function tagOf({ id }: StoreRecord): number {
 
 /**
  * Sorts processes so that the first one has the store that the cluster should use. Processes that
- * still win claims and leases come before those that have stopped because of a store conflict
- * (`yields`), and then older processes come first. So the store that is in use stays in use through
- * a deploy.
+ * have given way in a store conflict (`yields`) come last. Otherwise older processes come first, so
+ * a deploy cannot displace the store that is in use.
  */
 function byPrecedence(one: Announcer, other: Announcer): number {
   const byYielding = Number(one.yields) - Number(other.yields)

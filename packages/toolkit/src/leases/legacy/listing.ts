@@ -5,8 +5,8 @@ import { attempt } from '../store/attempt.ts'
 import type { StoreRegistry } from '../store/coordinator.ts'
 
 /**
- * The number of polls, which take 12 s in all. A process renews its row in the coordinator's
- * process list every 5 s, so this covers two renewals.
+ * How many times we read a member's row in the coordinator's process list, waiting for it to
+ * change. The reads span 12 s. A process renews its row every 5 s, so this covers two renewals.
  */
 const POLLS = 24
 const POLL_MS = 500

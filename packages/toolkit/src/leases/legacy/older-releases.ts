@@ -26,17 +26,19 @@ import {
 
 /**
  * The maximum lease length while processes of version 0.2 run. Each lease then needs its own
- * renewal requests, so renewals should be rare. A lease of the default length is renewed several
- * times a second, so that it survives a blocked event loop. A lease of this length is too short to
- * survive that anyway, so `renewalIntervalMs` only renews it after a quarter of its length.
+ * renewal requests, so renewals should be rare.
+ *
+ * Oddly, a slightly shorter lease is renewed less often. The default lease (6 s) is renewed several
+ * times a second, in order to survive a blocked event loop. For a lease this short,
+ * `renewalIntervalMs` gives up on that, and renews after a quarter of the lease.
  */
 const TERM_MS = 5_600
 const TIMEOUT = { timeoutMs: 1_500 }
 const PAUSE_MS = 20
 
 /**
- * Tracks the processes of versions 0.1 and 0.2, which vote separately. Every claim and lease that
- * this process wins is also reserved with those processes.
+ * Tracks the processes of versions 0.1 and 0.2, which use an older voting protocol. Every claim and
+ * lease that this process wins is also reserved with those processes.
  */
 export class OlderReleases implements OlderAcceptors {
   private readonly node: ClusterNode
@@ -109,8 +111,8 @@ export class OlderReleases implements OlderAcceptors {
   /**
    * Reserves a granted lease at the processes of versions 0.1 and 0.2, and returns whether they
    * agreed.
-   * @param raise asks the processes of later versions to raise the lease's fencing token to at
-   * least `floor`
+   * @param raise called if those processes have seen a higher fencing token than the lease has. It
+   * asks the newer processes for a token of at least `floor`.
    */
   async acquire(ticket: Ticket, raise: (floor: number) => Promise<boolean>): Promise<boolean> {
     const votes = await this.reserve(reserveOf(ticket))
@@ -162,10 +164,12 @@ export class OlderReleases implements OlderAcceptors {
   }
 
   /**
-   * Whether a quorum agrees, among the acceptors (voting processes) that a process of version 0.2
-   * would ask. An acceptor of a newer release is not asked, and is assumed to agree if its member
-   * state has arrived. That is safe because the newer processes hold their own vote on the request,
-   * and once they have granted a name, each of them refuses it to callers of older versions.
+   * Whether the request has a quorum by the rules of version 0.2. We only ask the voters of
+   * versions 0.1 and 0.2. A newer voter counts as agreeing, provided that its member state has
+   * arrived.
+   *
+   * That is safe because the newer processes vote on the request separately. Once they have granted
+   * a name, each of them refuses it to older callers.
    */
   private hasQuorum(agrees: (name: string) => boolean): boolean {
     const { acceptors, names, node } = this

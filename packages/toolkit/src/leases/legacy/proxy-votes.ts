@@ -80,8 +80,9 @@ export class ProxyVotes implements Feature {
       return { type: 'lent', token: ticket.token > (token ?? 0) ? ticket.token : 0 }
     }
     driver.machine.leases.forget(ticket)
-    // If the newer processes did not decide in time, abstain. Version 0.1, which sends no `view`,
-    // does not understand abstentions, so it gets a refusal, which makes it retry.
+    // Abstain if our own vote timed out. A caller of version 0.1 does not understand abstentions,
+    // so we refuse instead, and it retries. Such a caller is recognized by the missing `view`
+    // field.
     const abstains = outcome === undefined && view !== undefined
     return abstains ? { type: 'lent', abstains } : { type: 'lent-to', id: '' }
   }

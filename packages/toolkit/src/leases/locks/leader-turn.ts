@@ -5,15 +5,14 @@ import type { LockRequest } from './lock-request.ts'
 import type { PollingPlaces } from './polling-places.ts'
 
 /**
- * When the leader of the peers' vote grants a lock to this process, the process waits at most this
- * long for the previous holder to release the lock at the coordinator. It then keeps the grant at
- * most this long again, for its own poll of the coordinator.
+ * Other processes wait while we have the leader's grant for a lock, so we do not keep it for long.
+ * This timeout applies twice: to the previous holder's release at the coordinator, and then to our
+ * own poll.
  */
 const KEEP_MS = 1_000
 /**
- * If this process reached the front of the leader's queue but did not get the lock, it waits this
- * long before queueing again. The wait ends early if another waiter's place in the polling order
- * changes.
+ * The pause before we queue at the leader again, after a turn in which we did not get the lock. It
+ * ends early if another waiter moves in `PollingPlaces`.
  */
 const PAUSE_MS = 500
 
@@ -24,21 +23,21 @@ interface Parts {
 }
 
 /**
- * Gives a process with a coordinator its turn at a lock while a deploy adds or removes the
- * coordinator. Processes without the coordinator queue at the leader of the peers' vote, which
- * passes the lock straight to the next waiter. So polling alone would never find a contended lock
- * free. This class waits in the same queue, and keeps the leader's grant for the next poll. It only
- * sets the order: that poll still has to win the lock from both the peers and the coordinator.
+ * Keeps a lock fair while a deploy adds or removes the coordinator.
  *
- * The waiter joins the queue with the time of its call. After a call to the store has failed, the
- * process stays out of the queue for up to twice as long as that call took. This leaves the other
- * processes time for their turns while a coordinator hangs.
+ * During such a deploy, processes without the coordinator queue at the peers' leader. The leader
+ * passes the lock straight to the next waiter, so a process that only polls would never find it
+ * free. This class therefore joins the same queue, ranked by the time of the `lock` call. When the
+ * leader grants the lock, the class keeps that grant for the next poll. The poll must still win the
+ * lock from both the peers and the coordinator.
+ *
+ * After a failed store call, the process stays out of the queue for a while (see
+ * `Backend.sharesQueue`). Other processes then get their turns even if the coordinator hangs.
  */
 export class LeaderTurn {
   /**
-   * What has become of the lock's grant from the leader of the peers' vote. `due`: the grant is
-   * kept for this process's next poll of the coordinator. `polling`: that poll has begun. `none`:
-   * no grant is kept.
+   * Whether we are keeping the leader's grant for a poll of the coordinator. `due` means that the
+   * poll has yet to begin, and `polling` that it is running.
    */
   private grant: 'none' | 'due' | 'polling' = 'none'
   private readonly parts: Parts
@@ -59,9 +58,8 @@ export class LeaderTurn {
   }
 
   /**
-   * Waits for a poll of the coordinator. If a grant from the leader of the peers' vote was kept for
-   * this poll, the grant is given up when the poll ends. A poll can fail before it has used the
-   * grant, and the lock must then go to the next waiter at once.
+   * Waits for a poll of the coordinator, and then ends our turn in the leader's queue, if we had
+   * one. Even if the poll failed early, the next waiter can then get the lock at once.
    */
   async during<Result>(poll: Promise<Result>): Promise<Result> {
     if (!this.isDue) return await poll
@@ -105,9 +103,8 @@ export class LeaderTurn {
         waits: true,
         waitedMs: clock.now() - request.calledAt,
       })
-      // Forget the request once the leader has answered it, so that `end` does not cancel it. A
-      // poll of the coordinator may take over the granted lease, and a cancellation could then take
-      // that lease away from the poll.
+      // Once the leader has answered, `end` must not cancel this request. Our next poll may adopt
+      // the granted lease, and a cancellation would take that lease away.
       const grant = await this.pendingGrant.granted.finally(() => (this.pendingGrant = undefined))
       if (grant !== undefined && (await this.isUsable())) {
         peers.keepForNextRequest(lease)
@@ -122,11 +119,11 @@ export class LeaderTurn {
   }
 
   /**
-   * Returns whether this process may use a lock that the leader of the peers' vote has granted to
-   * it. It first waits up to `KEEP_MS` for the previous holder to withdraw from the polling order,
-   * which shows that the lock has been released at the coordinator. The result is false if another
-   * waiter is ahead in the polling order. That waiter may run version 0.5, which never joins the
-   * leader's queue and relies on us to let it go first.
+   * The leader has granted us the lock. Returns whether it is also our turn to poll the
+   * coordinator. We first wait up to `KEEP_MS` for the previous holder to release the lock there.
+   *
+   * Waiters that are ahead of us in `PollingPlaces` go first. They may run version 0.5, which never
+   * joins the leader's queue and would otherwise get no turn.
    */
   private async isUsable(): Promise<boolean> {
     const { places } = this

@@ -81,10 +81,12 @@ export class LocalQueue {
   }
 
   /**
-   * Whether the next call takes over the pending store request after the first call in the queue
-   * was withdrawn. It does if it has waited at least half as long as the call that made the
-   * request. Under overload, the first call is usually about to time out. If each call started a
-   * new request, it would time out before its grant arrived, and no call would get the lock.
+   * Whether the next call inherits the pending store request when the first call gives up.
+   *
+   * Under overload, a call reaches the front just before it times out. A new request would be
+   * granted too late for it, so no call would ever get the lock. Inheriting the request prevents
+   * that. A much more recent call does not inherit it, because it would overtake waiters in other
+   * processes.
    */
   private passesOn(): boolean {
     const { request } = this

@@ -8,8 +8,8 @@ export class LockRequest {
   readonly leaseName: string
   readonly ifAvailable: boolean
   /**
-   * When the `lock` call for which this request was created began to wait. If the call had to
-   * request the lock again, this is the time of that retry.
+   * When the `lock` call began to wait. If the call lost its lease before its work began, this is
+   * when it asked again.
    */
   readonly calledAt: number
   /**
@@ -18,8 +18,8 @@ export class LockRequest {
   readonly place: number
   isCancelled = false
   /**
-   * Why an attempt to get the lock has failed, other than that another process holds it. With a
-   * coordinator, later polls do not clear the text.
+   * Why an attempt to get the lock failed, for the timeout's error message. A lock that is merely
+   * taken does not count as a failure. With a coordinator, later polls never clear this field.
    */
   problem: string | undefined
   /** Interrupts the request's current wait, so that it notices a cancellation. */
@@ -41,7 +41,7 @@ export class LockRequest {
 
 /** Decides the order in which processes get a lock. Mutual exclusion comes from the store alone. */
 export interface LockOrder {
-  /** Whether a process can queue for its next turn while it still holds the lock. */
+  /** Whether a process can request the lock for its next call while it still holds the lock. */
   readonly asksAhead: boolean
   /** Why the store cannot decide waiting requests, if the reason is known. */
   readonly problem?: string | undefined
@@ -55,8 +55,8 @@ export interface LockOrder {
    */
   acquire(request: LockRequest): Promise<Holding | undefined>
   /**
-   * Called when the lease is lost while the work still runs. Other processes should not wait for
-   * that work.
+   * Lets other processes go ahead, because this process has lost the lease. Its work is still
+   * running, but they should not wait for it.
    */
   stepAside?(name: string): void
   /** Called when the work has ended and the lease has been released. */

@@ -96,8 +96,9 @@ export class PolledLocks implements LockOrder {
     const turn = new LeaderTurn({ clock: node.clock, backend, peers }, request, places)
     request.interrupt = () => places.turn.notify()
     try {
-      // Do not poll while the work of this process's previous call still runs. Meanwhile, this call
-      // can already wait in the queue at the leader of the peers' vote, if that queue is in use.
+      // Two calls in one process must never overlap, so wait for the previous call's work to end.
+      // If some processes run without the coordinator, we can already join their queue (see
+      // `LeaderTurn`).
       while (places.isWorking) {
         turn.join()
         await places.turn.wait(BEHIND_POLL_MS)

@@ -25,8 +25,8 @@ export class PollingPlaces {
   private readonly node: ClusterNode
   private readonly name: string
   /**
-   * The queue position of each other process's first waiting `lock` call, by member name.
-   * `lastPlaces` has the position of that process's latest call.
+   * The queue position of each other process's first waiting `lock` call, by member name. The
+   * holder has position 0. `lastPlaces` has the position of each process's latest call.
    */
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
@@ -85,10 +85,7 @@ export class PollingPlaces {
     return this.lastPlace
   }
 
-  /**
-   * Records that the `lock` call with this position in the cluster-wide queue has reached the front
-   * of this process's local queue.
-   */
+  /** Moves this process to the place of its next `lock` call, when that call starts to poll. */
   advanceTo(place: number): void {
     this.place = place
     this.isHeld = false
@@ -102,9 +99,8 @@ export class PollingPlaces {
   }
 
   /**
-   * Records that this process holds the lock. If other processes are waiting, this process also
-   * announces itself in the queue. It withdraws that announcement after the release, which wakes
-   * the next waiter.
+   * Records that this process holds the lock. If other processes are waiting, it also announces a
+   * place. Giving up that place after the release is what wakes the next waiter.
    */
   hold(): void {
     this.isHeld = true
@@ -151,9 +147,9 @@ export class PollingPlaces {
 
   private publish(): void {
     const { node, name, lastPlace, isAnnounced } = this
-    // While other processes wait, the holder announces 0 as its place. So its state entry changes
-    // each time it takes the lock, even for consecutive calls that share a place. Waiters see those
-    // changes, and can tell a long queue from a stalled one.
+    // Waiters need to tell a long queue from a stalled one. But consecutive calls of one process
+    // may share a place, so the queue would not seem to move. The holder therefore announces place
+    // 0 while others wait, which makes each of its turns visible.
     const place = this.isHeld && this.places.size > 0 ? 0 : this.place
     node.state.set(PLACE + name, isAnnounced ? place : undefined)
     node.state.set(LAST_PLACE + name, isAnnounced && lastPlace > place ? lastPlace : undefined)

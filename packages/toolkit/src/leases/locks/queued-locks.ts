@@ -29,9 +29,9 @@ interface Parts {
 }
 
 /**
- * Orders the waiters for locks in a cluster without a coordinator. The leader of the peers' vote
- * queues requests by the time at which the `lock` call began to wait, even if that call first
- * waited in its own process.
+ * Orders the waiters for locks in a cluster without a coordinator. The peers' leader keeps the
+ * queue, and serves the `lock` call that has waited longest. Time spent behind other calls of the
+ * same process counts too.
  */
 export class QueuedLocks implements LockOrder {
   readonly asksAhead = true
