@@ -85,9 +85,10 @@ interface Window {
   /** The logical time of the key's last reset (a `set` or a `delete`), or 0. */
   setAt: number
   /**
-   * Decides which of two states of the same window is newer, when processes exchange them. It grows
-   * with every change, by at least as much as the count changes. So the current state wins against
-   * an earlier state, and against any count of this window that another process has seen.
+   * When two processes have a state of the same window, the higher version wins. Every change
+   * raises the version by at least as much as it changes the count. The version is therefore never
+   * below a count that the window has had. So it can also be compared with a bare count that
+   * another process remembers.
    */
   version: number
   /**
@@ -115,9 +116,9 @@ export const KEY_BYTES = 400
  */
 const TOMBSTONE_MS = 3_600_000
 /**
- * An operation that was made before its key's last `set` or `delete` is dropped if it arrives more
- * than this long after it was made. By then its caller may have stopped waiting and counted it
- * locally. This is half of the shortest time for which a caller waits for a key's owner.
+ * A delayed operation may arrive after a later `set` or `delete` of its key. It is then dropped if
+ * it is older than this, because its caller may have stopped waiting and counted it locally. The
+ * value is half of a caller's shortest timeout (`ANSWER_MS`).
  */
 const EXPIRED_MS = 25
 const UNKNOWN = Number.POSITIVE_INFINITY
@@ -159,10 +160,10 @@ export class Counts {
   }
 
   /**
-   * Applies one operation. After this process has stalled, it reads the operations of different
-   * processes in any order, so it compares their logical times. A `set` or `delete` is dropped
-   * unless it is the key's latest. Any other operation is dropped if it was made before the key's
-   * last `set` or `delete`, and is also older than `EXPIRED_MS`.
+   * Applies one operation. Operations from different processes can arrive out of order, for example
+   * after this process has stalled. So each one's logical time is compared with that of the key's
+   * last `set` or `delete`. An earlier `set` or `delete` is always dropped. Any other earlier
+   * operation is dropped only if it is more than `EXPIRED_MS` old.
    */
   take(take: Take, onNews = this.onNews): Counted {
     const { key, operation, cost, limit, windowMs, at } = take
@@ -229,9 +230,9 @@ export class Counts {
     const limit = Math.min(own?.limit ?? UNKNOWN, hostLimit)
     if (own !== undefined) own.limit = limit
     if (stamp < ownSetAt || count <= (own?.version ?? 0)) return
-    // If the reported count has used up the limit, also adopt the reported time of the key's last
-    // `set` or `delete`. Otherwise a delayed `set` or `delete` from before that time would pass for
-    // the key's latest, and would unblock the key.
+    // A delayed, outdated `set` or `delete` must not unblock a key that has used up its limit. To
+    // recognize one, we need the time of the key's latest `set` or `delete`, so adopt the reported
+    // time.
     const setAt = isUsedUp && at ? at : ownSetAt
     this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
@@ -266,8 +267,8 @@ export class Counts {
       return
     }
     if (setAt > ownSetAt) this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
-    // The version should be at least the count. Earlier releases add only 1 to the version whatever
-    // the cost, so raise their version to the count.
+    // Versions are only comparable if each is at least its count. Earlier releases break that rule,
+    // because they add 1 to the version whatever the cost.
     const version = Math.max(copy.version, count)
     const own = this.entries.get(now, key)
     if (resetAfterMs > 0 && version > (own?.version ?? 0)) {
@@ -305,10 +306,10 @@ export class Counts {
 }
 
 /**
- * Whether the other processes must be told about a `set` or `delete` immediately. That is so in two
- * cases: it unblocks a key that had used up its limit, or it blocks a key that was set or deleted
- * before. If this process stalled before telling them, they would count the key locally, starting
- * from its previous state.
+ * Whether to tell the other processes about a `set` or `delete` immediately. If this process
+ * stalled before telling them, they would count locally from the key's previous state. That matters
+ * if the operation unblocks a key that had used up its limit. It also matters if it blocks a key
+ * that was set or deleted earlier.
  */
 function isUrgent(window: Window | undefined, setAt: number, take: Take): boolean {
   const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))

@@ -56,9 +56,8 @@ export interface LimiterHost {
    */
   countAndReserve(take: Take, limit: number, done: Done): void
   /**
-   * Clears what this process has cached about a key: the owner's refusal, the reserved part of the
-   * limit, and the last count that it saw. That count stays if a `set` or `delete` of the key still
-   * awaits the owner's confirmation.
+   * Clears this process's cached refusal, reserve and last known count for a key. The count is kept
+   * while the key's owner has yet to confirm a `set` or `delete`.
    */
   lift(limiter: string, key: string): void
   /**
@@ -173,8 +172,8 @@ export class Limiter {
   }
 
   /**
-   * @internal Like `count`, but if the adapter passes its library's `limit`, this spends from a
-   * part of that limit that this process has reserved in advance.
+   * @internal Like `count`, but tries to spend from this process's reserve instead of asking the
+   * key's owner. Reserves are only used if the adapter passes its library's `limit`.
    */
   async countInexactly(
     key: string,

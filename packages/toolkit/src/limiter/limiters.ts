@@ -98,8 +98,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     this.caches = [table.tombstones, this.host.refusals.byKey, this.host.reserves]
     share.track(() => this.host.refusals.byKey.size * KEY_BYTES)
-    // A process may have reset a key and exited before it told us, so have cached refusals
-    // rechecked.
+    // A process may have reset a key and exited before it told us. So mark the cached refusals for
+    // a recheck with their keys' owners.
     node.departures.add(() => this.host.refusals.doubt(clock.now()))
     node.requests.handle(LIFT, tuple(text, text), ([name, key]) => this.host.lift(name, key))
   }
@@ -112,9 +112,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
-    // Send our logical time to the other processes now, before the limiter's first call. The
-    // process that owns that call's key may already be stalled. The remaining processes then order
-    // their calls among themselves, which needs their logical clocks to be synchronized.
+    // Synchronize the logical clocks now, before the limiter's first call. The key's owner may
+    // already be stalled when that call is made. The other processes must then order their calls
+    // without the owner, by comparing logical times.
     this.counts.logicalClock.next(this.node.clock.now())
     void this.notices.informNewcomers()
     return limiter
@@ -136,11 +136,11 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   protected countAlone(take: Take): Counted {
     this.totals.fallbacks++
     if (overwrites(take)) {
-      // The key's owner did not answer this `set` or `delete`, which must not be lost. So store it
-      // in our own table, from which it is handed over once the owner answers again. Pass a no-op
-      // callback, so that the other processes are not notified. They were already told when the
-      // owner's answer was late, and they would mistake a notice from us for one from the key's
-      // owner.
+      // A `set` or `delete` must not be lost just because the key's owner did not answer. Store it
+      // in our own table, so that it is handed over once the owner answers again.
+      //
+      // The no-op callback suppresses the usual notice to the other processes. They were already
+      // told when the owner's answer was late, and they would mistake our notice for the owner's.
       this.counts.take(take, () => undefined)
       this.handover.check([take])
     }
@@ -152,9 +152,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.counts.logicalClock.catchUp()
     const { refusals } = this.host
     if (refusals.byKey.size === 0) return
-    // Have cached refusals rechecked if a link has opened recently. While the link was down, we may
-    // have missed a `lift` message, which reports that a key was reset. We would then keep refusing
-    // that key until its window ends.
+    // While a link was down, we may have missed a message that a key was reset. We would then keep
+    // refusing that key until its window ends. So after a link has opened, mark the cached refusals
+    // for a recheck.
     for (const { openMs } of this.node.linkStates) refusals.doubt(this.node.clock.now() - openMs)
   }
 

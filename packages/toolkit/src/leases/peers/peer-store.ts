@@ -21,9 +21,9 @@ import { isProcessId, nameOf } from './protocol.ts'
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
 /**
- * If a lease was last extended longer ago than this when it is renewed, the event loop may have
- * been blocked. The lease might not survive another block, so the renewal is written to the sockets
- * immediately.
+ * A renewal is late if it comes more than this long after the previous one. The event loop may have
+ * been blocked, and the lease might not survive another block. So a late renewal is written to the
+ * sockets immediately.
  */
 const LATE_MS = 750
 
@@ -105,8 +105,8 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * Reports `no-quorum` if so many acceptors are gone or unreachable that the rest cannot grant
-   * claims and leases. This works even while no request is waiting.
+   * The health problem `no-quorum`, if too few voting processes are reachable to grant claims and
+   * leases. It is based on their status, so the problem shows before any request has failed.
    */
   get obstacle(): HealthReason | undefined {
     const { node, driver } = this
@@ -232,8 +232,8 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * Keeps a lease that the peers have granted for the next `acquire` of the same name. That call
-   * takes over the lease, and has the voting processes confirm it again.
+   * Sets a granted lease aside, so that the next `acquire` of the same name takes it over. That
+   * call asks the voting processes to confirm the lease again.
    */
   keepForNextRequest({ name, holder }: LeaseRequest): void {
     const known = this.granted.get(name)
@@ -250,10 +250,11 @@ export class PeerStore implements LeaseStore {
     const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
       new Promise((resolve) => {
         settle = resolve
-        // Resolve at the end of this turn of the event loop, so that the work starts only then. If
-        // the work blocks the loop repeatedly, a renewal can then still be sent between its first
-        // and second block. But resolve at once if over a quarter of the lease has passed: the
-        // grant has probably waited through one block already, and might not survive another.
+        // Work that starts now may block the event loop repeatedly. So delay its start until the
+        // end of this turn, which lets us send a renewal between its first and second block.
+        //
+        // Do not delay an old grant, though. It has probably waited through one block already, and
+        // might not survive another.
         const done = (outcome: LeaseOutcome): void => {
           if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
             resolve(outcome)
@@ -267,10 +268,9 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'full') throw new Error('The acceptors have no room for more leases.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
-      // This process may have sent the request during a network split, and learned only since then
-      // that the other processes have switched to a coordinator. One of them may hold the same
-      // lease there. So before using the grant, check again whether this process has to wait for
-      // such leases.
+      // While the request was in flight, we may have learned that the others switched to a
+      // coordinator during a network split. One of them may hold the same lease at that
+      // coordinator. In that case, check the gate again before using the grant.
       const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
       const obstacle = isBack ? this.gate?.obstacle : undefined
       if (obstacle !== undefined) this.giveUp(ticket)

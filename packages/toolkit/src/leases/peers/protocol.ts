@@ -14,25 +14,26 @@ export const MESSAGES = 'hearsay:leases'
 export const ANNOUNCEMENT = 'lease-leader'
 
 /**
- * The member state entry in which a process confirms that the leader of the vote has received all
- * claims that the process stores. Each side of a network split has its own leader, so the value is
- * a number that identifies that leader's side (`Epoch.lineage`). After a split heals, processes
- * wait for these confirmations before they make new claims, or they could win a claim that was
- * already won on the other side.
+ * The member state entry in which a process confirms that it has delivered all its claims to the
+ * leader of the vote. The value is that leader's `Epoch.lineage`, a number that differs between the
+ * sides of a network split.
+ *
+ * After a split heals, processes wait for these confirmations before they make new claims.
+ * Otherwise they could win a claim that was already won on the other side.
  */
 export const MERGED = 'lease-merged'
 
 /**
- * The member state entry in which a new process lists the members to which it has had no link yet.
- * If the new process replaced a leaving one in the vote on leases, those members could not renew
- * their leases with it. So the leaving process keeps voting while one of them relies on it. See
- * `BusyHolders`.
+ * The member state entry in which a new process lists the members that it has had no link to yet.
+ * Those members could not renew their leases with the new process. So if they renew with a process
+ * that is leaving, that process keeps voting for now. See `BusyHolders`.
  */
 export const UNLINKED = 'unlinked'
 
 /**
- * The member state entry that a leaving process sets while it must keep voting on leases, because a
- * lease holder has no link yet to the process that would vote in its place. See `BusyHolders`.
+ * The member state entry in which a leaving process asks not to be replaced yet in the vote on
+ * leases. It is set while some lease holder has no link to a possible replacement. See
+ * `BusyHolders`.
  */
 export const STAYS = 'acceptor-stays'
 
@@ -56,11 +57,12 @@ export function usesPeers(store: unknown): boolean {
 export const NEWCOMER_WAIT = 'newcomer-wait'
 
 /**
- * The member state entry with a permanent lower bound for `NEWCOMER_WAIT`, the time that a new
- * process without a coordinator must wait. Processes with a coordinator and a `minimum` above 1 set
- * it once a member has failed, and copy it from each other. The failed member may keep running on
- * the other side of a network split, and keep its leases at the coordinator, for any length of
- * time.
+ * The member state entry with a permanent lower bound for `NEWCOMER_WAIT`. A member that seems to
+ * have failed may be on the other side of a network split. It can then keep its leases at the
+ * coordinator for any length of time, so every later newcomer has to wait too.
+ *
+ * Only processes with a coordinator and a `minimum` above 1 set this entry, and they copy it from
+ * each other.
  */
 export const SPLIT_WAIT = 'split-wait'
 
@@ -79,9 +81,9 @@ export const MISSED_CLAIMS = 'missed-claims:'
 export const PLACE = 'lock:'
 
 /**
- * Like `PLACE`, but for the queue position of the latest of a process's waiting calls for the lock.
- * The entry is only set if that position differs from the value of `PLACE`. Releases before 0.5
- * neither set nor read it.
+ * Like `PLACE`, but the value is the place of the process's last waiting call. The entry is only
+ * set if that call is further back in the queue than `PLACE` says. Releases before 0.5 neither set
+ * nor read it.
  */
 export const LAST_PLACE = 'lock-last:'
 

@@ -4,10 +4,11 @@ const SHORTEST_RECOVERY_MS = 30_000
 const LONGEST_RECOVERY_MS = 300_000
 
 /**
- * Counts how many consecutive starts of a singleton have thrown. A start can fail late, for example
- * when a connection times out. So a start that is still running only resets the count once it has
- * run twice as long as the last failed start (at least 30 s, at most 5 minutes). The count also
- * resets when the function returns or the run is aborted.
+ * Counts how many consecutive starts of a singleton have thrown. The count resets when the function
+ * returns, when the run is aborted, or when a start has kept running for long enough.
+ *
+ * A start can fail late, for example when a connection times out. So "long enough" means twice as
+ * long as the last failed start ran, but at least 30 s and at most 5 minutes.
  */
 export class FailedStarts {
   private readonly clock: Clock

@@ -24,9 +24,8 @@ export const SINGLETON = 'singleton:'
 type Role = 'waits' | 'runs' | 'ends'
 
 /**
- * How long a singleton waits for an aborted run that does not finish, before it may start
- * elsewhere. The process of that run keeps the lease for this long, or for `drainTimeoutMs` if that
- * is longer.
+ * How long an aborted run may take to finish before the singleton can start elsewhere. Its process
+ * keeps the lease for up to this long, or up to `drainTimeoutMs` if that is longer.
  */
 const OVERSTAY_MS = 10_000
 /**
@@ -62,8 +61,9 @@ export class Singleton {
   /** Whether the previous holder crashed. Undefined until this process has seen a holder. */
   private followsCrash: boolean | undefined
   /**
-   * True if the previous holder stopped gracefully, but the store refused this process's request
-   * for the lease. This process then keeps asking, even if it is no longer the preferred successor.
+   * Whether this process is waiting for a holder that stopped gracefully to release the lease. It
+   * then keeps asking the store, even if another process becomes the preferred successor.
+   * `noteRefusal` explains why.
    */
   private awaitsRelease = false
 
@@ -127,9 +127,9 @@ export class Singleton {
   }
 
   /**
-   * Records that the store refused the lease although no reachable process announces that it runs
-   * the singleton. A process that started after the holder crashed can only learn of the crash in
-   * this way.
+   * Records that the store refused the lease, although no reachable process says that it runs the
+   * singleton. This suggests that the holder has crashed and its lease has yet to expire. A process
+   * that started after the crash has no other way to learn of it.
    */
   noteRefusal(): void {
     // If the previous holder exited gracefully, keep asking for the lease even if a younger process
@@ -245,9 +245,8 @@ export class Singleton {
   }
 
   /**
-   * The reason why the singleton must not run here even with a valid lease, if there is one. When
-   * it counts the processes for `minimum`, it includes those whose event loop is blocked or whose
-   * failure is unconfirmed.
+   * The reason why the singleton must not run here even with a valid lease, or undefined. A process
+   * still counts towards `minimum` if its event loop is blocked or its failure is unconfirmed.
    */
   private get conflict(): string | undefined {
     const { view, minimum, phase } = this.node

@@ -64,8 +64,9 @@ export class Singletons implements Feature {
       this.poll()
     })
     node.view.changes.add(this.pollSoon)
-    // Remember whether the member that just departed has failed. Its state entries are removed
-    // right afterwards, and the watcher below then needs to tell a crash from a graceful exit.
+    // The watcher below must tell a crash from a graceful exit, but only sees that a member's
+    // entries were removed. This listener runs just before the removal, so note here whether the
+    // member failed.
     node.departures.add((name, _instanceId, how) => {
       this.lastFailed = how === 'failed' ? name : undefined
     })

@@ -32,8 +32,9 @@ export interface CoordinatorConnection {
   readonly leases: LeaseStore
   readonly discovery: Discovery
   /**
-   * Access to the application's record in the store. Without it, a process wins claims and leases
-   * only after it has joined, and processes do not check that they use the same store.
+   * Reads and writes the application's `StoreRecord`. If this is missing, a process must join the
+   * cluster before it wins claims and leases. Processes then also do not check that they use the
+   * same store.
    */
   readonly registry?: StoreRegistry | undefined
   close(): Promise<void>
@@ -43,8 +44,8 @@ export interface CoordinatorConnection {
 export interface StoreRecord {
   /**
    * Identifies the store: all processes that share a store get the same id, and other stores have
-   * other ids. A copy of a store may keep the id, because processes also check that they see each
-   * other's claims.
+   * other ids. A copy of a store, such as a restored snapshot, may keep the id. Processes detect
+   * copies separately, by checking that they see each other's claims.
    */
   readonly id: string
   /**
@@ -63,8 +64,9 @@ export interface StoreRegistry {
   read(signal: AbortSignal): Promise<StoreRecord>
   setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void>
   /**
-   * @internal Returns when an address's entry in the process list expires, or 0 if it has none.
-   * This shows whether the store receives the writes of a process of version 0.3.
+   * @internal Returns when an address's entry in the process list expires, or 0 if it has none. A
+   * process of version 0.3 keeps renewing its entry. If we see those renewals, that process uses
+   * our store and not a copy.
    */
   listedUntil?: ((address: string, signal: AbortSignal) => Promise<number>) | undefined
   /**

@@ -2,8 +2,8 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
 /**
- * If the wall clock gains no more than this on the monotonic clock between two readings, the gain
- * is treated as rounding or slewing, and ignored.
+ * Rounding and slewing can put the wall clock slightly ahead of the monotonic clock. So a forward
+ * jump between two readings is ignored unless it is larger than this.
  */
 const JUMP_MS = 250
 

@@ -3,8 +3,9 @@ export interface LeaseRequest {
   /** Any string of up to 300 bytes. Claims and leases never use the same name. */
   readonly name: string
   /**
-   * Identifies one call in one process. A retry after an unknown outcome uses the same holder. If
-   * such a retry is granted a lease, the caller releases it without running any work.
+   * Identifies one call in one process. A retry after an unknown outcome uses the same holder. For
+   * a lease, such a retry only cleans up: if it is granted, the caller releases the lease without
+   * running any work.
    */
   readonly holder: string
 }
@@ -42,7 +43,10 @@ export interface Grant {
    * in that database. Without a coordinator, that order is not guaranteed.
    */
   readonly token: bigint
-  /** The store's own identifier of the lease, for a function such as `fence`. */
+  /**
+   * The store's own identifier of the lease. A database's `fence` function uses it to look up the
+   * lease, in order to refuse the writes of a former holder.
+   */
   readonly resource?: string
 }
 

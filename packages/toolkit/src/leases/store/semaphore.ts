@@ -21,10 +21,11 @@ export class Semaphore {
   }
 
   /**
-   * Queues a caller for which `tryEnter` has failed. `admit` is called when a slot is released and
-   * it is this caller's turn. If `admit` returns true, the caller has taken the slot and must call
-   * `leave` later. Returns a function that leaves the queue, and that returns false if `admit` has
-   * already been called.
+   * Queues a caller for which `tryEnter` has failed. `admit` is called when a slot becomes free for
+   * this caller. If `admit` returns true, the caller has taken the slot and must call `leave`
+   * later.
+   *
+   * The returned function cancels the wait. It returns false if `admit` has already been called.
    */
   queue(admit: () => boolean, isUrgent: boolean): () => boolean {
     const queue = isUrgent ? this.urgent : this.others

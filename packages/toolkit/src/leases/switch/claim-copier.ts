@@ -54,8 +54,8 @@ export class ClaimCopier {
       this.cursor = cursor
       this.onPage()
     } catch {
-      // The next `advance` retries this page of claims. Until they have been copied, new claims
-      // must be won by the peers' vote too, which refuses the keys that are taken.
+      // The next `advance` retries this page. Meanwhile `isBehind` stays true, so new claims still
+      // need the peers' vote too. That stops the uncopied claims from being won again.
     }
     this.isCopying = false
   }

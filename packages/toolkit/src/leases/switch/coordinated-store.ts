@@ -38,10 +38,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     await agreement?.verify()
     agreement?.check(request.ageMs)
     const calledAt = node.clock.now() - request.ageMs
-    // If the application called `claim` while a deploy was still adding the coordinator, ask the
-    // peers too, even if that is over by now. The call must lose to any claim that was valid at the
-    // peers when the call was made. Such a claim may have expired since, and expired claims are not
-    // copied to the coordinator.
+    // A call must lose to any claim that was valid when the application made the call. Only the
+    // peers may know such a claim, because claims that have expired since are not copied to the
+    // coordinator. So if the peers' vote was in use at the time of the call, ask them even if the
+    // switch is over by now.
     const wasSwitching = this.switch.asksPeers || calledAt <= this.switch.machine.askedPeersAt
     if (!(await coordinator.claim(request, signal))) return false
     if (!wasSwitching && !this.switch.asksPeers) return true
@@ -54,9 +54,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<(Grant | undefined)[]> {
     const { agreement, coordinator, peers } = this.parts
     await agreement?.verify()
-    // Refuse if, during the last lease length, this process had to give way to processes that use a
-    // different store. Such a process may have disappeared from the cluster and still hold a lease
-    // in its own store.
+    // Throw if we were in conflict with processes that use a different store, at any time within
+    // the last lease length. Even if those processes are gone from the cluster, their leases in
+    // that store may still be valid.
     agreement?.check(coordinator.leaseMs)
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)

@@ -16,8 +16,8 @@
  */
 export const STATES = {
   /**
-   * The initial state. This process uses only the coordinator, but has not yet read in the
-   * coordinator's record that every process does.
+   * The initial state. This process uses only the coordinator. It has not yet seen the
+   * coordinator's record confirm that all other processes use the coordinator too.
    */
   fresh: { asksPeers: false, reports: 'coordinator' },
   /**
@@ -26,8 +26,8 @@ export const STATES = {
    */
   registering: { asksPeers: true, reports: 'switching' },
   /**
-   * The peers know all of this process's leases. Only in this state does it gossip `harmless`,
-   * which lets processes without the coordinator win claims and leases.
+   * The peers know all of this process's leases, so processes without the coordinator need not wait
+   * for it. Only in this state does it tell them so, by gossiping `harmless`.
    */
   registered: { asksPeers: true, reports: 'switching' },
   /**
@@ -68,17 +68,14 @@ export interface Facts {
    */
   readonly hasOrphanedLease: boolean
   readonly hasUncopiedClaims: boolean
-  /**
-   * Another process has no coordinator, or announces that it is still switching between the peers'
-   * vote and the coordinator.
-   */
+  /** Another process still uses the peers' vote: it has no coordinator, or reports `switching`. */
   readonly othersSwitch: boolean
   /** The coordinator's record says that every process uses the coordinator. */
   readonly isMarked: boolean
   /**
-   * The coordinator's record does not say that every process uses the coordinator, and this process
-   * reaches fewer processes than `minimum`. So processes without the coordinator may be running on
-   * the other side of a network split.
+   * Processes without the coordinator may be running on the other side of a network split. This is
+   * assumed if we reach fewer than `minimum` processes while `isEstablished` is false in the
+   * coordinator's record.
    */
   readonly isCutOff: boolean
   /** This process has joined, and is not leaving. */
@@ -99,10 +96,11 @@ export const TRANSITIONS: readonly Transition[] = [
   // name at the peers that this process holds at the coordinator.
   ['any', (facts) => facts.hasVoter && facts.isRegistered, 'registered'],
   ['any', (facts) => facts.hasVoter, 'registering'],
-  // Keep asking the peers after the last process without the coordinator has gone. That process may
-  // only be paused, and still hold a lease. Also, we may have gossiped that the peers know all our
-  // leases (`harmless`). A new process without the coordinator may rely on that statement until it
-  // hears that we have withdrawn it.
+  // Keep asking the peers for a while after the last process without the coordinator has gone. It
+  // may only be paused, and still hold a lease.
+  //
+  // Also, we may have gossiped that the peers know all our leases (`harmless`). Withdrawing that
+  // takes time, and meanwhile a new process without the coordinator may rely on it.
   ['registering', always, 'draining', 'starts'],
   ['registered', always, 'draining', 'starts'],
   // Restart the timer while some member's failure is unconfirmed. That member may be a process
@@ -114,9 +112,9 @@ export const TRANSITIONS: readonly Transition[] = [
     'draining',
     'starts',
   ],
-  // Keep waiting for the leases of departed processes to expire: while the timer runs, and also
-  // while we know such a lease that is still valid. The timer alone is not enough. It lasts about
-  // as long as our own leases, but a departed process may have had a longer `leaseMs`.
+  // Wait for the leases of departed processes to expire. The timer covers leases that are as long
+  // as our own. A departed process may have had a longer `leaseMs`, so also wait while we know that
+  // one of its leases is still valid.
   ['draining', (facts, timerRuns) => timerRuns || facts.hasOrphanedLease, 'draining'],
   // Go back to waiting if this process learns late that a departed process still has a lease. That
   // happens when the acceptors that stored the lease leave, and hand their records over to this
@@ -126,19 +124,19 @@ export const TRANSITIONS: readonly Transition[] = [
   // Keep asking the peers until the claims won by their vote have been copied to the coordinator.
   // Otherwise the coordinator would let those claims be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
-  // Keep using the peers' vote while another process says that it is switching. That process may
-  // know of a process without the coordinator, or of a claim that has not been copied to the
-  // coordinator, that we have not seen.
+  // Keep asking the peers while another process is switching, because it may know more than we do.
+  // It may have seen a process without the coordinator, or a claim that still has to be copied.
   ['any', (facts) => facts.othersSwitch, 'following'],
   // Stay `fresh` until we have seen `isEstablished` set in the coordinator's record. The next row
   // treats a cleared flag as a sign that processes without the coordinator have appeared, and can
   // end our leases. But the flag is also false in a new record, where it means no such thing.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
-  // This process may be on the smaller side of a network split, while processes without the
-  // coordinator on the other side win the names that we hold. Our only sign of them is that
-  // `isEstablished` has been cleared in the coordinator's record, which we read every second while
-  // cut off. So require the peers' vote too. With fewer than `minimum` processes on our side, that
-  // vote renews nothing, and so our leases end.
+  // In a network split, processes without the coordinator may be winning our names on the other
+  // side. We cannot see them, but a process that does clears `isEstablished` in the coordinator's
+  // record. While cut off, we read that record every second.
+  //
+  // If the flag is cleared, ask the peers too. Our side has fewer than `minimum` processes, so its
+  // vote renews nothing and our leases end.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]
@@ -169,8 +167,8 @@ export class SwitchMachine {
   }
 
   /**
-   * Applies one transition. Returns true if the wait for the leases of the last process without the
-   * coordinator has just ended.
+   * Applies one transition. Returns true if `draining` has just finished: the processes without the
+   * coordinator are gone, and their leases have had time to expire.
    */
   step(now: number, facts: Facts): boolean {
     const [, , to, timer] = this.match(now, facts)

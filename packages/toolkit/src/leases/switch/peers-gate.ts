@@ -13,16 +13,17 @@ import { type Report, UnregisteredMembers } from './unregistered.ts'
  */
 const ASSUMED_LEASE_MS = 15_000
 /**
- * How long a process that is cut off from the cluster needs to learn from its coordinator that
- * processes without the coordinator have appeared.
+ * The time allowed for a cut-off member to notice that processes without the coordinator have
+ * appeared. It learns of them by reading the coordinator's record.
  */
 const NOTICE_MS = 3_000
 /** How long a gossip announcement needs to reach every connected member. */
 const SPREAD_MS = 5_000
 const TICK_MS = 500
 /**
- * The value of `announcedAt` in a process that has a coordinator, and so never announces that it
- * has none. Being infinitely long ago, it never prolongs a wait for other members' leases.
+ * The value of `announcedAt` in a process that has a coordinator. Such a process makes no
+ * announcement. The value lies infinitely far in the past, so it never prolongs a wait for other
+ * members' leases.
  */
 const NO_VOTER = Number.NEGATIVE_INFINITY
 /**
@@ -34,19 +35,21 @@ const NOT_YET = Number.POSITIVE_INFINITY
 const isWait = where(amount, (ms) => ms <= announcedLeaseMs(StoreUse.highest) + NOTICE_MS)
 
 /**
- * Decides whether a process without a coordinator may win claims and leases by the peers' vote.
- * That process must wait while another member may hold a lease that only a coordinator knows. The
- * gate tracks such members by gossip, which still works when links are down. Gossip does not tell a
- * new process about members that are already suspected or failed. So processes with a coordinator
- * run the gate too, to tell new processes how long to wait for those members' leases.
+ * Makes a process without a coordinator wait before it wins claims and leases by the peers' vote.
+ * It must wait while another member may hold a lease that only a coordinator knows. The gate tracks
+ * such members by gossip, which still works when links are down.
+ *
+ * Gossip does not tell a new process about members that are already suspected or failed. The other
+ * processes must therefore tell it how long to wait for those members. That is why processes with a
+ * coordinator run the gate too.
  */
 export class PeersGate implements Gate {
   private readonly node: ClusterNode
   private readonly peers: PeerStore
   private readonly members = new UnregisteredMembers()
   /**
-   * The members that report that their coordinator may have granted claims while this process was
-   * cut off.
+   * The members that have told this process that it missed claims. Their coordinator may have
+   * granted those claims while this process was cut off.
    */
   private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
@@ -56,8 +59,8 @@ export class PeersGate implements Gate {
    */
   private announcedAt = NO_VOTER
   /**
-   * How long other members have told this process to wait, for suspected or failed members that it
-   * does not know itself.
+   * The longest wait that other members have announced to this process. It covers the leases of
+   * suspected or failed members, which gossip does not show to a new process.
    */
   private reportedWaitMs = 0
   private splitWaitMs = 0
@@ -104,17 +107,15 @@ export class PeersGate implements Gate {
     })
     state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
       if (id !== MISSED_CLAIMS + self.name) return
-      // Another member reports that this process has missed claims granted by the coordinator,
-      // which stops this process from winning claims. Ignore the report if this process has only
-      // just started. Every new process has missed those claims, and the deploy that removes a
-      // coordinator must still be able to continue.
+      // A report of missed claims stops this process from winning any more claims. It is meant for
+      // a process that returns from a network split, so ignore it just after startup. Otherwise it
+      // would stop every new process in a deploy that removes the coordinator.
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
-    // As soon as this process stores claims, say so by gossip. Even a process that may not win
-    // claims yet stores the claims of other processes, and may become the only one that still has
-    // them. The other processes must then wait for this process, or those claims could be won
-    // again.
+    // Gossip that this process stores claims, as soon as it does. It stores other processes' claims
+    // even before it is allowed to win any, and could end up with the only copy. The others must
+    // then wait for this process, or those claims could be won again.
     this.cancelTicks = every(clock, TICK_MS, () => {
       if (this.peers.claims.size === 0) return
       this.announce(StoreUse.peersWithClaims)
@@ -160,9 +161,9 @@ export class PeersGate implements Gate {
       this.members.note(clock.now(), each.name, this.reportOn(each))
     this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
-    // Do not gossip yet that this process has no coordinator if it could not win claims or leases
-    // anyway. The announcement makes every process with the coordinator ask the peers too, which
-    // would be wasted work until then.
+    // Announcing that we have no coordinator makes every process with a coordinator ask the peers
+    // too. To spare them needless work, announce it only once this process is able to request
+    // claims and leases.
     const hasJoined = view.statusOf(membership.self.name)?.rank !== undefined
     if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
   }
@@ -173,9 +174,9 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * Announces how long a new process without a coordinator has to wait before it wins claims or
-   * leases. If other members have told this process to wait, the rest of that wait is included,
-   * because those members may be gone when the next process arrives.
+   * Announces how long a new process without a coordinator must wait before it wins claims or
+   * leases. This process also passes on the rest of any wait that it was told itself. The members
+   * that told it may be gone when the next process arrives.
    */
   private announceNewcomerWait(): void {
     const { clock, state } = this.node
@@ -191,9 +192,10 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * If this process has a coordinator and `minimum` is set, permanently remembers and announces how
-   * long a new process must wait for a failed member's leases. That member may be on the smaller
-   * side of a network split, and the split can outlast every process that saw it begin.
+   * Makes the wait for a failed member's leases apply to all future newcomers. The member may still
+   * be running on the other side of a network split. The split can outlast every process that saw
+   * it begin, so the wait is announced for others to copy. Only processes with a coordinator and a
+   * `minimum` above 1 do this.
    */
   private rememberSplit(waitMs: number): void {
     const { minimum, state, self } = this.node

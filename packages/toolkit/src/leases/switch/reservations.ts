@@ -49,13 +49,12 @@ export class Reservations {
     while (this.reserving !== undefined) await this.reserving.catch(() => undefined)
     signal.throwIfAborted()
     const missing = leases.filter((lease) => !peers.holds(lease) && !this.released.has(lease))
-    // Let these requests queue at the peers' leader if they cannot be granted now. The peers may
-    // only have put new grants on hold, and a refusal would needlessly end a lease whose work is
-    // running.
+    // Let these requests queue at the peers' leader if it cannot grant them now. The leader may
+    // just be pausing new grants, and a refusal would needlessly abort the running work.
     const reserving: Promise<unknown> = peers.acquire(missing, signal, true).finally(() => {
       if (this.reserving === reserving) this.reserving = undefined
-      // If a lease was released while its reservation was being requested, release the reservation
-      // now. The first release could not free it, because it had not been granted yet.
+      // The holder may have released a lease while we were still requesting it from the peers.
+      // There was nothing to release at the peers then, so do it now.
       for (const lease of missing) if (this.released.has(lease)) void peers.release(lease)
     })
     if (missing.length > 0) this.reserving = reserving
@@ -74,8 +73,9 @@ export class Reservations {
   }
 
   /**
-   * Releases all of this process's leases at the peers, once every process uses the coordinator. If
-   * such a lease were left to expire, it would block its own holder if the peers were needed again.
+   * Releases all of this process's leases at the peers, once every process uses the coordinator.
+   * Letting them expire is not enough. If the peers were needed again soon, this process would have
+   * to wait for its own old leases.
    */
   releaseAll(): void {
     // Release nothing while a renewal is in flight. That renewal would find its reservation gone,

@@ -56,10 +56,10 @@ export class StoreSwitch {
     membership.present.add(({ storeUse }) => {
       if (announcesPeers(storeUse)) this.step()
     })
-    // A process without the coordinator may be returning from a network split, during which we
-    // decided claims at the coordinator alone. The peers have no record of those claims, so that
-    // process could win them a second time. With a `minimum` above 1 that must not happen, so tell
-    // the process that it has missed claims.
+    // A process without the coordinator may be returning from a network split. If we decided claims
+    // at the coordinator alone meanwhile, the peers have no record of them. That process could then
+    // win them again, so tell it that it has missed claims. Only a `minimum` above 1 promises
+    // safety in a split, so skip this otherwise.
     membership.on('join', ({ member: { name } }) => {
       if (!this.machine.hasDecidedAlone || minimum === 1) return
       const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
@@ -92,9 +92,11 @@ export class StoreSwitch {
   }
 
   /**
-   * Sets or clears `isEstablished` in the coordinator's record. That flag lets a new process win
-   * claims and leases before it has met any member. So it is cleared while a process without the
-   * coordinator runs, and only set by a process that knows every member. Never rejects.
+   * Sets or clears `isEstablished` in the coordinator's record. Never rejects.
+   *
+   * The flag lets a new process win claims and leases before it has met any member. That is only
+   * safe if every process uses the coordinator. So a process must know every member before it sets
+   * the flag, and clears it on seeing a member without the coordinator.
    */
   async updateMark(): Promise<void> {
     const { node, agreement, joining } = this.parts
@@ -105,9 +107,9 @@ export class StoreSwitch {
   }
 
   /**
-   * Warns at shutdown if the coordinator's record may wrongly say that every process uses the
-   * coordinator, because a process without it is running or about to take over. This may be the
-   * last process that could have corrected the record.
+   * Warns at shutdown if `isEstablished` should have been cleared in the coordinator's record, but
+   * may still be set. Processes without the coordinator cannot clear the flag, so this process may
+   * have been the last one that could.
    */
   warnIfStillMarked(): void {
     const { agreement, node } = this.parts
@@ -124,11 +126,10 @@ export class StoreSwitch {
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
-    // `step` returns true when the last process without the coordinator has gone and its leases
-    // have expired. If voting processes have crashed, claims that only they stored are now lost,
-    // which requires a warning (invariant 3 of docs/internals/leases.md). The peers normally log it
-    // when they replace those processes, but may never do that once everything uses the
-    // coordinator. So warn now.
+    // Voting processes that have crashed may have had the only copy of some claims. That loss
+    // requires a warning (invariant 3 of docs/internals/leases.md). The peers normally warn when
+    // they replace such processes, but after the switch they may never replace them. So warn when
+    // `step` reports that the old leases have expired.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
       peers.warnOfLostClaims()
     const { asksPeers, reports } = STATES[machine.state]
@@ -161,8 +162,8 @@ export class StoreSwitch {
   }
 
   /**
-   * The `isEstablished` flag of the coordinator's record (every process uses the coordinator), or
-   * undefined until the record has been read.
+   * Whether the coordinator's record says that every process uses the coordinator. Undefined until
+   * the record has been read.
    */
   private get mark(): boolean | undefined {
     return this.parts.agreement?.record?.isEstablished
@@ -178,10 +179,9 @@ export class StoreSwitch {
    */
   private get gossipShowsVoter(): boolean {
     const { membership, state, phase } = this.parts.node
-    // An older release does not gossip its store, and reports it only in its member state, which
-    // normally arrives while we join. If a member's state is still missing after that, and the
-    // coordinator's record does not say that every process uses the coordinator, assume that the
-    // member has no coordinator.
+    // An older release reports its store only in its member state, not by gossip. That state
+    // normally arrives while we join. If it is still missing afterwards, we have to guess. Assume
+    // that the member has no coordinator if `isEstablished` is false in the coordinator's record.
     const isFirstUse = phase !== 'joining' && this.mark === false
     return membership.peers.some(
       ({ name, storeUse }) =>
@@ -191,8 +191,8 @@ export class StoreSwitch {
   }
 
   /**
-   * Whether this is the last process with the coordinator, and is leaving while a remaining process
-   * may have no coordinator. That process may not have joined and announced its store yet.
+   * Whether this process is leaving, and may leave behind only processes without the coordinator. A
+   * remaining member counts as such a process if it has not announced its store yet.
    */
   private get leavesToVoter(): boolean {
     const { membership, state, view, phase } = this.parts.node
@@ -207,7 +207,7 @@ export class StoreSwitch {
   }
 }
 
-/** Returns the names of the other processes whose member state reports a store that `matches`. */
+/** Returns the names of the other joined processes whose announced store passes the given test. */
 export function othersWith(node: ClusterNode, matches: (store: unknown) => boolean): string[] {
   const { view, state } = node
   const isKnown = (name: string): boolean =>

@@ -1,44 +1,48 @@
-// Tracks the members that a process without a coordinator must wait for, while a deploy adds or
-// removes the coordinator. This file does no I/O. To uphold invariant 7 of
-// docs/internals/leases.md, such a process wins no claim or lease while another member may hold a
-// lease that only a coordinator knows. That applies to every member with a coordinator that has not
-// registered its leases with the peers (the state `registered`).
+// While a deploy adds or removes the coordinator, a member may hold leases that only the
+// coordinator knows. A process without a coordinator cannot see those leases, so it must win no
+// claim or lease meanwhile (invariant 7 of docs/internals/leases.md). It waits until the member has
+// registered them with the peers (the state `registered`), or until they have expired.
+//
+// This file tracks the members to wait for. It does no I/O.
 import { STUCK_MS } from '../../runtime/member/messages.ts'
 
 /**
- * The minimum time that a process without a coordinator waits for a member's leases to expire. So a
- * member that is blocked for less than this never endangers safety, however short its lease is.
+ * The shortest wait for a member's leases to expire, however short they are. A member whose event
+ * loop is blocked for less than this resumes before the wait ends. So a process without a
+ * coordinator cannot take its names meanwhile.
  */
 const SHORTEST_WAIT_MS = 10_000
 const NEVER = Number.NEGATIVE_INFINITY
 const FOR_EVER = Number.POSITIVE_INFINITY
 
 /**
- * For each condition that a member can be in, computes the latest time at which that member may
- * renew a lease that only the coordinator knows. The wait for its leases to expire is measured from
- * that time. `former` is the previously computed time.
+ * Until when a member may renew its leases at the coordinator alone, depending on its condition.
+ * The wait for those leases to expire starts at that time. `former` is the previous result for the
+ * same member.
  */
 const RENEWS_UNTIL = {
   running: () => FOR_EVER,
   blocked: (now: number, former = FOR_EVER) => Math.min(former, now - STUCK_MS),
-  /** A failed member may only be paused, so its leases still have to expire. */
+  /**
+   * A failed member renews nothing from now on. It may only be paused, though, so we still wait for
+   * its leases to expire.
+   */
   failed: (now: number, former = FOR_EVER) => Math.min(former, now),
   /**
-   * A member of a release before 0.5 reports `switching` before it has registered its leases with
-   * the peers. But its next renewal will register them, so from now on it extends no lease that
-   * only the coordinator knows.
+   * Releases before 0.5 report `switching` before they have registered their leases with the peers.
+   * But their next renewal registers them. So from now on, such a member renews nothing at the
+   * coordinator alone.
    */
   switching: (now: number, former = NEVER) => Math.min(former, now),
 }
 
-/**
- * What this process has observed about a member that may hold leases that only a coordinator knows.
- */
+/** The latest observation of a member whose leases the peers may not know. */
 export interface Report {
   readonly condition: keyof typeof RENEWS_UNTIL
   readonly leaseMs: number
   /**
-   * How long a new process has to wait for this member if gossip does not tell it about the member.
+   * How long a new process must wait for this member's leases, if the member is suspected or
+   * failed.
    */
   readonly newcomerMs: number
 }
@@ -46,8 +50,8 @@ export interface Report {
 interface Member extends Report {
   readonly renewsUntil: number
   /**
-   * Until when new processes must be told about this member. Gossip does not tell them about a
-   * member that is suspected or has failed.
+   * Gossip hides a suspected or failed member from new processes. Until this time, we must tell
+   * them to wait for this member.
    */
   hiddenUntil: number
 }
@@ -117,10 +121,11 @@ export class UnregisteredMembers {
 }
 
 /**
- * Returns the time at which a process without a coordinator may stop waiting for a member's leases
- * to expire. The wait starts at the member's last possible renewal, but no earlier than `STUCK_MS`
- * before this process announced that it has no coordinator. So a member that was stalled has time
- * to receive that announcement.
+ * Returns the time at which a process without a coordinator may stop waiting for a member's leases.
+ *
+ * The member may have stalled long before this process announced that it has no coordinator. It
+ * still needs time to receive that announcement. So such a stall is treated as if it had been
+ * detected at `announcedAt`.
  */
 function endOfWait({ leaseMs, renewsUntil }: Member, announcedAt: number): number {
   return Math.max(renewsUntil, announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)

@@ -10,7 +10,8 @@ import type { Tokens } from './tokens.ts'
 const RETRY_MS = 1_000
 
 /**
- * The progress of copying claims to and from one other process, as positions in the sending log.
+ * How far claims have been copied to and from one other process. `fetched` is a position in that
+ * process's claim log, and `delivered` is a position in ours.
  */
 class CopyProgress {
   fetched = 0
@@ -32,9 +33,8 @@ export class Replication {
   private readonly tokens: Tokens
   private readonly peers = new Map<string, CopyProgress>()
   /**
-   * After a network split, the fencing tokens that the other side granted are sent along with the
-   * claims. This is the position reserved for those tokens in the claim log: the page of claims
-   * that covers it also carries the tokens.
+   * The position in the claim log that `shareTokens` last reserved. The page of claims that
+   * includes this position also carries the fencing tokens from the other side of a network split.
    */
   private tokensAt = 0
 

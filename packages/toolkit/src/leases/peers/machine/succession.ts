@@ -6,9 +6,13 @@ import type { Body } from './messages.ts'
 import { type Outcome, Proposer, type ProposerParts } from './proposer.ts'
 
 /**
- * Why this process proposes an epoch. `vacant`: there is no leader yet, or the leader is missing,
- * not working, or leaving. `forced`: this process is the leader or an earlier proposer has given
- * up, so other processes may not object.
+ * Why this process proposes a new epoch.
+ *
+ * `vacant`: there is no leader yet, or the leader is missing, not working or leaving. Other
+ * processes can object if they still see a working leader.
+ *
+ * `forced`: this process is the leader itself, or an earlier proposer has given up. Other processes
+ * cannot object.
  */
 type Reason = 'forced' | 'vacant'
 

@@ -8,9 +8,10 @@ export class Tally {
   private readonly stamps = new Map<number, number>()
 
   /**
-   * Records the votes for a request that was sent at the time `stamp`. Returns the latest time such
-   * that `quorum` voters have each confirmed a request sent then or later. Returns undefined if
-   * there are too few voters yet.
+   * Records the votes for a request that was sent at the time `stamp`. Returns the latest send time
+   * that has a quorum, or undefined if there are too few voters yet. A vote also counts for earlier
+   * send times. For example, if three voters have confirmed the times 10, 20 and 30, a quorum of
+   * two gives 20.
    */
   add(subject: unknown, voters: readonly number[], quorum: number, stamp = 0): number | undefined {
     const { stamps } = this

@@ -86,8 +86,8 @@ export class Tokens {
   }
 
   /**
-   * Whether this process has only recently learned the token that the other side of a network split
-   * granted for this name.
+   * Whether this process has recently learned of a new token for this name from the other side of a
+   * network split.
    */
   isNews(now: number, name: string): boolean {
     return now < this.foreign.addedAt(name) + NEWS_MS
@@ -111,9 +111,9 @@ export class Tokens {
   }
 
   /**
-   * Records all fencing tokens seen so far as coming from the other side of a network split. Called
-   * when this process adopts a new set of voting processes (an epoch) that did not take over the
-   * state of its previous set. The new leader may not know these tokens.
+   * Treats the recent tokens of our side as tokens from the other side of a network split. Called
+   * when this process adopts an epoch (a set of voting processes) that started without our side's
+   * state. The leader of that epoch may not know our tokens.
    */
   makeForeign(now: number): void {
     for (const [name, token] of this.own.entries) this.addForeign(now, name, token)
