@@ -211,7 +211,7 @@ export class Cluster implements AsyncDisposable {
    * others get false until `ttlMs` has passed. The call waits while the cluster cannot determine a
    * winner. In a long partition each side can get true once, unless `minimum` or a coordinator
    * prevents it.
-   * @throws HearsayError ERR_CONFIG
+   * @throws HearsayError ERR_NAME, ERR_CONFIG
    */
   claim(key: string, options: ClaimOptions): Promise<boolean> {
     const claim = (): Promise<boolean> => this.node.use(Leasing).claims.claim(key, options)
@@ -226,7 +226,7 @@ export class Cluster implements AsyncDisposable {
    * coordinator prevents it. If `run` throws, it is restarted after a pause. If it returns, it does
    * not run again until another process takes over. A second registration with the same name
    * replaces the first.
-   * @throws HearsayError ERR_OVERLOAD, ERR_CLOSED
+   * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_OVERLOAD, ERR_CLOSED
    */
   singleton(name: string, run: Run): StopSingleton {
     return this.node.use(Leasing).singletons.add(name, run)
@@ -236,8 +236,8 @@ export class Cluster implements AsyncDisposable {
    * Waits for the lock, runs `work` while renewing the lock's lease, releases the lock, and returns
    * the result. Calls in one process exclude each other too, so a nested call with the same name
    * deadlocks.
-   * @throws HearsayError ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED before the work; ERR_LEASE_LOST after
-   * it
+   * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_OVERLOAD, ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED
+   * before the work; ERR_LEASE_LOST after it
    */
   lock<Result>(
     name: string,

@@ -76,8 +76,9 @@ class HearsayBus implements Bus {
     const clear = (namespace: string): void => {
       listener({ type: 'clear', keys: [], namespace } as Message as Received)
     }
-    // Some namespaces may not have been recorded (see `MAX_NAMESPACES`). So also clear the parents
-    // of the recorded ones: clearing `shop` clears every namespace nested in it.
+    // After a missed message, clear every recorded namespace and its parents. The parents matter if
+    // there were too many namespaces to record (see `MAX_NAMESPACES`). Clearing `shop` also clears
+    // an unrecorded `shop:orders`.
     const missed = (): void => {
       const names = Array.from(namespaces, ([key, use]) => withOuterNames(namespaceOf(key, use)))
       for (const name of new Set(names.flat())) clear(name)

@@ -54,7 +54,7 @@ export function instrument(cluster: Cluster, options: InstrumentOptions = {}): S
   const ends = [
     recordSpans(tracer, cluster.self.name, templateOf),
     observeStats((options.meterProvider ?? metrics).getMeter('hearsay'), cluster),
-    // Handlers still run while the process leaves, so their spans are recorded until it has left.
+    // Keep recording until the process has left, because handlers still run while it is leaving.
     node.stopping.add(() => queueMicrotask(() => void cluster.leave().then(stop))),
   ]
   const stop = stopOf(() => {

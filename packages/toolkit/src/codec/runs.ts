@@ -33,9 +33,8 @@ export class RunBuilder implements Messages {
   }
 
   /**
-   * Whether the message can be added to this batch. A large message gets a batch of its own. The
-   * limit for a frame is only slightly larger than the limit for a message, so it might not fit
-   * beside others.
+   * Whether the message can be added to this batch. A large message gets a batch of its own.
+   * Together with other messages, it could exceed the size limit of a frame.
    */
   takes(piece: Piece): boolean {
     const { length } = 'text' in piece ? piece.text : piece.data

@@ -7,9 +7,8 @@ import type { Budget } from '@hearsay/memberlist/links'
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
 /**
- * The map may grow to this many entries even if the memory budget is exhausted, since other users
- * of the budget may have exhausted it. A smaller map still evicts in two cases: when it reaches
- * `bound`, and when an entry's `extraBytes` grow while the budget is exhausted.
+ * Other users of the memory budget may exhaust it, but a map can still grow to this many entries.
+ * `bound` applies regardless. An entry whose `extraBytes` grow can also still cause an eviction.
  */
 const MIN_ENTRIES = 256
 
@@ -147,9 +146,9 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   }
 
   /**
-   * Returns the next candidate for eviction. It skips the entries of groups (see `nameOf`) that
-   * have less than half the average size. The loop ends because at least one group is not that
-   * small.
+   * Returns the next candidate for eviction. It protects small groups of keys (see `nameOf`) by
+   * skipping those below half the average size. The loop ends because the largest group is never
+   * skipped.
    */
   private nextEvictable(): readonly [string, Entry] {
     const { budget, sizeByName } = this

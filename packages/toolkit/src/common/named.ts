@@ -2,10 +2,7 @@ import { SegmentedMap } from '@hearsay/memberlist/internal'
 import type { Clock } from '../runtime/runtime.ts'
 import { repeatWhile } from './ticks.ts'
 
-/**
- * The cache starts to look for unused objects once it holds strong references to this many objects,
- * used or not.
- */
+/** The cache does not look for unused objects until it holds this many strong references. */
 const SWEEP_THRESHOLD = 10_000
 /**
  * How many objects a sweep checks at each call of `keep`, so that no single call checks them all.
@@ -28,8 +25,7 @@ export class Named<Item extends { readonly isInUse: boolean }> {
   private idleNames = this.idle.keys()
   private sweepAt = SWEEP_THRESHOLD
   /**
-   * The sweep in progress. `left` counts the entries still to check, so that the sweep stops before
-   * those that were added after it began.
+   * The sweep in progress. It ends after `left` more entries, so new entries cannot keep it going.
    */
   private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
   private readonly sweepLater: () => void

@@ -5,7 +5,9 @@ export type Check<Value = unknown> = (value: unknown) => value is Value
 
 type Checks<Value> = { readonly [Key in keyof Value]-?: Check<Value[Key]> }
 
-/** Accepts any value. Used for application data, and for requests whose content is ignored. */
+/**
+ * Accepts any value. Used for application data, and for values that are ignored or checked later.
+ */
 export const anything = (_value: unknown): _value is unknown => true
 export const text = (value: unknown): value is string => typeof value === 'string'
 export const flag = (value: unknown): value is boolean => typeof value === 'boolean'

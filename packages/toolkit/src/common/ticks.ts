@@ -1,8 +1,8 @@
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 
 /**
- * Periodic tasks run at multiples of this interval, so that an idle process wakes only once for all
- * of them.
+ * Periodic tasks can share a timer that fires at multiples of this interval. An idle process then
+ * wakes only once for all of them.
  */
 export const TICK_MS = 250
 

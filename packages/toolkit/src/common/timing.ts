@@ -13,10 +13,9 @@ export function nextTurn(clock: Clock): Promise<void> {
 }
 
 /**
- * Repeats the task until it is cancelled. If the interval is a multiple of `TICK_MS`, the task runs
- * on a shared timer that fires at multiples of `TICK_MS`. To align with that timer, the first
- * interval may be up to half a tick shorter or longer, and so may the first one after the event
- * loop was blocked.
+ * Repeats the task until it is cancelled. If the interval is a multiple of `TICK_MS`, the task
+ * shares a timer with other tasks. Aligning with that timer can shift the first run by up to half a
+ * tick. The same can happen again after the event loop was blocked.
  */
 export function every(clock: Clock, intervalMs: number, task: () => void): CancelTimer {
   const schedule = (): CancelTimer =>

@@ -20,9 +20,9 @@ interface Latest {
   readonly cacheId: string
   readonly stamp: number
   /**
-   * If a change arrives with a stamp up to this value, the cache deletes the key instead of
-   * applying the change. The key may have had a newer change: one that had no stamp, or whose stamp
-   * we no longer remember.
+   * We cannot tell whether a change with a stamp up to this value is the newest. It may be older
+   * than a change that had no stamp, or whose stamp we have discarded. The cache then deletes the
+   * key instead of applying the change.
    */
   readonly unsureUpTo: number
   /** Whether several caches have changed the key. */
@@ -50,10 +50,12 @@ class Generation extends Map<string, Latest> {
 }
 
 /**
- * Orders cache changes by stamps from a hybrid logical clock: each new stamp is higher than every
- * stamp that this process has seen. Messages from different processes can overtake each other, so
- * the latest stamp of each key is kept for a while. If a change is no newer than the stamps that
- * have been discarded, its order is unknown, and its key is deleted.
+ * Decides which change of a cache key is the newest, since messages from different processes can
+ * overtake each other. Each change gets a stamp from a hybrid logical clock. A new stamp is higher
+ * than every stamp that this process has seen.
+ *
+ * We remember each key's latest stamp only for a while. If a change arrives too late to be
+ * compared, the cache deletes the key.
  */
 export class Stamps {
   private readonly clock: Clock

@@ -8,8 +8,8 @@ import type { ClusterNode } from '../../node/node.ts'
 const HOST_BYTES = 2_048
 
 /**
- * Makes the callers of an adapted library wait until their messages are sent, as long as the memory
- * budget has room for the waiting calls.
+ * Slows down a fast sender by making each call wait until its message is sent. Waiting calls use
+ * memory, so calls stop waiting when the memory budget is full.
  */
 export class BackPressure {
   private readonly waits: WaitBudget

@@ -156,7 +156,10 @@ export class Channel<Message extends object> {
     }
   }
 
-  /** Resolves when the other processes know that this process has subscribed to the channel. */
+  /**
+   * Resolves when the connected processes know that this process has subscribed to the channel. A
+   * process that does not answer delays this by at most 2 s.
+   */
   ready(): Promise<void> {
     return this.topic.ready()
   }

@@ -15,8 +15,8 @@ const MAX_PARTS = 32
 export const isPart = fields<Part>({ form: integer, bytes, left: integer })
 
 /**
- * Whether a message is complete rather than a part. An mqemitter message may have its own field
- * `left`, but it always has a `topic` too.
+ * Returns false for one part of a split message, which we recognize by its field `left`. An
+ * mqemitter message may also have a field `left`, but it has a `topic`, and a part does not.
  */
 export function isWhole(message: object): boolean {
   return !('left' in message) || 'topic' in message

@@ -19,8 +19,8 @@ interface CronOptions {
 /** Matches the random UUID that Nest uses as the name of an unnamed `@Cron` job. */
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
 /**
- * If a job's `lastDate` is older than this, we assume that cron skipped that tick, as it does with
- * `waitForCompletion`. The current call then did not come from the timer.
+ * We ignore a job's `lastDate` once it is this old. With `waitForCompletion`, cron may set that
+ * date and then skip the run. A later manual call must not be mistaken for the skipped run.
  */
 const TICK_AGE_MS = 60_000
 

@@ -46,8 +46,8 @@ function jobsOf(instance: object): Job[] {
 }
 
 /**
- * Gives each job of each instance the name under which all processes claim its runs. Two jobs with
- * the same name would share their claims, which is reported as a clash.
+ * Names the jobs of each instance. Processes use a job's name to claim its runs, so only one of two
+ * jobs with the same name would run. Duplicate names are reported to `report.clash`.
  * @param instances maps each instance to the name of its module
  * @throws HearsayError ERR_CONFIG
  */

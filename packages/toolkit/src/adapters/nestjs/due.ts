@@ -17,8 +17,8 @@ export interface CronJob {
 }
 
 /**
- * The scheduled times of a run and of the next one. All processes compute the same times, however
- * late their timers fire.
+ * The scheduled times of a run and of the next one. They identify the run across processes, whose
+ * timers fire at slightly different moments.
  */
 export interface Due {
   readonly at: number

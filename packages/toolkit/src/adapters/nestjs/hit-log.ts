@@ -79,9 +79,11 @@ const MAX_RESTORED = 50_000
 export const MAX_RESERVE = 1_000
 
 /**
- * How long a process may use a reservation, that is, hits that it has counted in advance. Reserved
- * hits count against the limit for this much longer than the ttl. A reservation must not outlast a
- * block of the key, because the end of a block clears the count.
+ * How long a process may spend hits that it has reserved in advance. It may spend one at the last
+ * moment, so reserved hits count for this long plus the ttl.
+ *
+ * The time never exceeds the duration of a block. The end of a block clears the count, and a hit
+ * that was spent after that would go uncounted.
  */
 export function reserveMs({ ttlMs, blockMs }: Hit): number {
   return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)
@@ -93,7 +95,7 @@ export function reserveMs({ ttlMs, blockMs }: Hit): number {
  * because its fixed windows would let twice the limit through.
  */
 export class HitLog {
-  /** Called with a key that is about to get an entry. */
+  /** Called when a key that has no entry yet is counted, restored or merged. */
   onKey: ((key: string) => void) | undefined
   onNews: ((key: string) => void) | undefined
   readonly entries: Expiring<Entry>
@@ -155,8 +157,8 @@ export class HitLog {
   }
 
   /**
-   * Restores a key from a summary of its count. The summary has only the expiry of the oldest hit,
-   * so all added hits expire at that time.
+   * Rebuilds a key's entry from a reported count. The report tells us only when the oldest hit
+   * expires, so we use that time for every hit that we add.
    */
   restore({ key, count, resetAfterMs, isBlocked, isUsedUp }: Tally): void {
     const now = this.clock.now()

@@ -26,7 +26,7 @@ const CLOCK_SKEW_MS = 60_000
 const SHUTDOWN_WAIT_MS = 10_000
 const WATCH_INTERVAL_MS = 5_000
 
-/** Reports to `health()` each running application that has two jobs with the same name. */
+/** Makes `health()` report a problem while an application has two jobs with the same name. */
 class NameClashes implements Feature {
   readonly byApplication = new Map<Jobs, string>()
 
@@ -45,9 +45,8 @@ export class Jobs implements ClusterJobs {
   private readonly cronJobs = new CronJobs()
   private names = new Map<object, Map<Job, string>>()
   /**
-   * The names of the jobs that are wrapped in `oncePerCluster`, which `watch` uses to find
-   * unwrapped jobs. Undefined if that check is off, because no method has `@OncePerCluster` or
-   * because it has already logged its warning.
+   * The names of the jobs that use `oncePerCluster`. `watch` warns about any other job from
+   * `addCronJob`. Undefined after that warning, or if no method has `@OncePerCluster`.
    */
   private guarded: Set<string> | undefined = new Set()
   private stopWatching: CancelTimer | undefined
@@ -122,7 +121,7 @@ export class Jobs implements ClusterJobs {
 
   /**
    * Runs the work if this process wins the claim for this run. `claim` resolves with the run's
-   * scheduled time, or with undefined if another process won.
+   * scheduled time, or with undefined if this process did not win.
    */
   private async runIfOurs(
     name: string,

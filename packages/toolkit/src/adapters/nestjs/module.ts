@@ -105,9 +105,9 @@ export class HearsayModule
   }
 
   /**
-   * Disconnects clients just before Nest closes its server. It does nothing unless a signal caused
-   * the shutdown: after a plain `app.close()`, the process and its other Nest applications keep
-   * running.
+   * Disconnects clients just before Nest closes its server, but only if a signal caused the
+   * shutdown. After a plain `app.close()`, the process keeps running, and its other Nest
+   * applications may still have clients.
    */
   async beforeApplicationShutdown(signal?: string): Promise<void> {
     if (signal === undefined) return

@@ -2,8 +2,9 @@ import { attempt } from '../support/attempt.ts'
 import { describeSupport, isSupported } from '../support/supported-hosts.ts'
 
 /**
- * Loads an internal part of Next.js, which a new release may move. Next.js prints the resulting
- * error with its stack, so the stack is reduced to the message.
+ * Loads an internal part of Next.js, which a new release may move. Throws if the part is missing or
+ * the release is not supported. The error has no stack frames, because Next.js would print them
+ * along with the message.
  */
 export function fromNext<Part>(find: () => Part | undefined): Part {
   const version = attempt(() => (require('next/package.json') as { version: string }).version)

@@ -27,11 +27,14 @@ interface Revalidation {
   /** The id of the process that revalidated the tag. That process ignores the record. */
   readonly by: string
   /**
-   * How often this key has been written. 0 marks a record that running processes ignore, and that
-   * only processes which start later apply.
+   * How often this map key has been written. A record with 0 is meant only for processes that start
+   * later, and running processes ignore it.
    */
   readonly writes?: number
-  /** The value of `writes` when the key was assigned to this tag. */
+  /**
+   * The number of the first write that stored this tag under this key. Keys are reused for other
+   * tags, and a receiver uses this number to notice that it has missed one.
+   */
   readonly since?: number
 }
 
@@ -44,9 +47,9 @@ interface Slot {
 
 const MAX_RECORDS = 10_000
 /**
- * The map may hold one revalidation for every this many bytes of the memory budget for records. A
- * revalidation really uses only about a tenth of that, which leaves most of the budget for other
- * kinds of records.
+ * Limits the number of stored revalidations: we allow one per 8 KiB of the memory budget for
+ * records. A revalidation needs only about a tenth of that, so most of the budget stays free for
+ * other records.
  */
 const SHARE_BYTES_PER_RECORD = 8_192
 
@@ -90,7 +93,7 @@ export class TagLog {
   private readonly map: ReplicatedMap<Revalidation>
   private readonly apply: Apply
   private readonly maxRecords: number
-  /** The highest write number that this process has seen for each key. */
+  /** For each map key, the highest `writes` count that this process has received. */
   private readonly seen = new Map<string, number>()
   private ring = new TagRing()
   private hasWarned = false
@@ -106,9 +109,9 @@ export class TagLog {
   }
 
   /**
-   * Applies all revalidations in the map, however old they are. We cannot tell whether this build's
-   * cached content is older: copying a build changes its file times, and a new build may reuse
-   * fetched data.
+   * Applies all revalidations in the map, however old they are. We could skip those that are older
+   * than the cached content, but its age is unknown. Copying a build changes its file times, and a
+   * new build may reuse fetched data.
    */
   async start(): Promise<void> {
     this.map.on('change', (change) => this.changed(change))
@@ -152,8 +155,8 @@ export class TagLog {
     if (value === undefined) {
       this.seen.delete(key)
       if (!key.startsWith(this.ring.by)) return
-      // Another process has deleted our records to make room. Its delete may have erased a
-      // revalidation that we wrote at the same time.
+      // Another process has deleted our map keys to make room. If we were writing a revalidation at
+      // that moment, it may be lost. So switch to new keys, and revalidate everything.
       this.ring = new TagRing()
       await this.revalidateEverything()
     } else if (value.by !== this.ring.by && value.writes !== 0) {
@@ -193,9 +196,9 @@ export class TagLog {
   }
 
   /**
-   * Revalidates everything in all processes, including this one. It is the fallback when single
-   * tags may be lost: they do not fit, or `fold` has deleted a record that its writer was updating
-   * at the same time.
+   * Revalidates everything in all processes, including this one. This is the fallback when a
+   * process might miss a tag: there are too many tags to store, or records were deleted to make
+   * room.
    */
   private async revalidateEverything(): Promise<void> {
     const writing = this.write(this.ring.everything, undefined)
@@ -207,7 +210,7 @@ export class TagLog {
     )
   }
 
-  /** Writes a slot to the map. Resolves with false if the map has no room for it. */
+  /** Stores a revalidation under the slot's map key. Resolves with false if the map is full. */
   private async write(slot: Slot, durations: Durations | undefined, step = 1): Promise<boolean> {
     slot.writes += step
     const { key, ...numbered } = slot

@@ -34,8 +34,9 @@ type Callback = (error: Error | null, hits?: Hits) => void
 const servingByOptions = new WeakMap<FastifyStoreOptions, Serving>()
 
 /**
- * The limit and window of the plugin's first unnamed registration in this process. Unnamed
- * registrations with these values use the counter name `fastify`, as in release 0.1.
+ * Release 0.1 names its counter `fastify`. To stay compatible, the first unnamed registration of
+ * the plugin gets that name. This variable holds its limit and window, and later unnamed
+ * registrations with the same values share the name.
  */
 let firstRule: string | undefined
 
@@ -51,10 +52,7 @@ export class FastifyStore {
   private readonly cluster: RateLimitOptions['cluster']
   private readonly exact: boolean | undefined
   private readonly name: string
-  /**
-   * The name that `hearsay limit` uses: `name`, without the quotes around the part that the
-   * application chose.
-   */
+  /** The name for the command `hearsay limit`, such as `api` for the counter `fastify:"api"`. */
   private readonly label: string
   /** The number of child stores created so far for each route or rule. */
   private readonly children = new Map<string, number>()
@@ -116,12 +114,13 @@ export class FastifyStore {
   }
 
   /**
-   * Creates a store with its own counters. All processes must give it the same name, which is
-   * derived from its route or, for `app.rateLimit()`, from its limit and window. Children that
-   * would get the same name are numbered in order of creation.
+   * Creates a store with its own counters, for a route or a call of `app.rateLimit()`. The store
+   * must get the same name in every process. We derive the name from the route or, if there is
+   * none, from the limit and window. Duplicate names are numbered in order of creation.
    *
-   * Once requests are being served, that order differs between processes. So identical
-   * `app.rateLimit()` children that are created then get no number, and share their counters.
+   * An application may also call `app.rateLimit()` while it serves requests, in a different order
+   * in each process. Those stores get no number, so they share their counters if their limit and
+   * window match.
    */
   child(settings: object): FastifyStore {
     const { method, url } = (settings as Settings).routeInfo ?? {}

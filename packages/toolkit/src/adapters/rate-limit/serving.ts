@@ -4,8 +4,8 @@ import type { ServerResponse } from 'node:http'
 const REQUEST_START = 'http.server.request.start'
 
 /**
- * The number of `Serving` instances whose store has not counted a request yet. While there are any,
- * one listener tracks the HTTP requests of this process for all of them.
+ * How many `Serving` instances still need to know about HTTP requests. They share one listener,
+ * which is removed when this number drops to 0.
  */
 let watching = 0
 let requestsStarted = 0
@@ -20,10 +20,11 @@ function onRequest(message: unknown): void {
 }
 
 /**
- * Detects whether a registration of @fastify/rate-limit has begun to serve requests. A store has no
- * access to its Fastify application. We therefore assume that serving has begun once the store has
- * counted a request, or while the process is handling an HTTP request. Finished requests are
- * ignored, because another server may answer health checks during startup.
+ * Guesses whether a Fastify application has begun to serve requests, since a rate-limit store has
+ * no access to the application. We assume that it has once the store has counted a request.
+ *
+ * An HTTP request in progress is evidence too, if it began after the store was created. A finished
+ * request is not, because another server may answer health checks during startup.
  */
 export class Serving {
   private readonly requestsBefore = requestsStarted

@@ -54,7 +54,7 @@ interface Namespace {
 
 /**
  * The maximum number of shared namespaces. Clients can open dynamic namespaces, and each uses two
- * of a process's 65,536 subscriptions.
+ * subscriptions. A peer on version 1 of the link protocol learns of at most 65,536 subscriptions.
  */
 const MAX_NAMESPACES = 30_000
 /** How many namespaces are shared through each cluster. */
@@ -280,9 +280,8 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     const gaps: SubscribeOptions = {
       missed: () => recovery?.log.markGap(),
       isRepaired: false,
-      // A new server may report a broadcast as missed although it was sent just before the server
-      // subscribed. Do not warn about that while the server has no client or listener that needed
-      // it.
+      // A new server may count a broadcast as missed if it was sent just before the server
+      // subscribed. That deserves no warning while the server has no clients and no listeners.
       isHarmless: ({ reason }) =>
         reason === 'missed' && clock.now() < newUntil && !this.hasAudience,
     }

@@ -128,9 +128,8 @@ export class BroadcastLog {
     for (;;) {
       const oldest = this.entries.get(this.firstIndex)
       if (oldest === undefined) return
-      // Use at most three quarters of the memory that is available to this log (its own plus the
-      // free memory). A busy log would otherwise take all of it, and leave none for other
-      // namespaces or for sessions.
+      // Leave memory for other namespaces and for sessions. A busy log may grow only until it is
+      // three times as large as the budget's remaining free memory.
       if (oldest.at >= now - this.keepMs && this.entries.size <= MAX_BROADCASTS) {
         if (this.bytes <= 3 * this.share.room) return
         this.share.refuse()

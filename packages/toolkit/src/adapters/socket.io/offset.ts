@@ -8,8 +8,8 @@ export interface Position {
   /** When the client was at this position, in milliseconds since the epoch. */
   readonly at: number
   /**
-   * `seen` lists only recently active senders. For any other sender, the client is assumed to have
-   * missed every broadcast that arrived at or after this time.
+   * Where to resume for a sender that is not listed in `seen`. We assume that the client has missed
+   * that sender's broadcasts from this time on.
    */
   readonly since: number
   /** The sequence number of the last broadcast of each sender. */

@@ -8,8 +8,9 @@ import { formatOffset, type Position, parseOffset } from './offset.ts'
 import { MAX_SESSIONS, type SavedSession, Sessions, type SocketState } from './sessions.ts'
 
 /**
- * The recovered clients that are ahead of this server for one sender. Each has already received
- * broadcasts from that sender that have not arrived here yet.
+ * Prevents duplicates after a recovery. A client may have received a broadcast from its old server
+ * before that broadcast arrives here. For one sender, this holds the last sequence number that each
+ * such client has received.
  */
 interface Ahead {
   readonly sequences: Map<SocketId, number>
@@ -38,7 +39,7 @@ export class Recovery {
   private readonly localSender: string
   private localSequence = 0
 
-  /** @param now whole milliseconds since the epoch, because servers compare these times */
+  /** @param now returns the wall-clock time in whole milliseconds. Servers compare these times. */
   constructor(uid: string, durationMs: number, now: () => number, share: Share) {
     this.uid = uid
     this.localSender = shortened(`_${uid}`)
@@ -114,8 +115,8 @@ export class Recovery {
     const kept = this.sessions.get(this.now(), pid)
     if (kept === undefined) return undefined
     const { sid, rooms, data, lastOffset, endOffset } = kept.session
-    // If the client's offset is that of the last broadcast to its rooms, it was up to date when it
-    // disconnected. Replay from the time of the disconnect then, and not from that broadcast. This
+    // A client that received the last broadcast to its rooms was up to date when it disconnected.
+    // We can then replay from the disconnect, which may be much later than that broadcast. This
     // lets the client recover on a server that started in between, as in a deploy.
     const position = parseOffset(offset === lastOffset ? endOffset : offset)
     const broadcasts = position && this.log.after(position)
@@ -143,8 +144,8 @@ export class Recovery {
 }
 
 /**
- * Shortens a server id for use in offsets, which every packet carries. 32 random bits are enough to
- * tell servers apart.
+ * Shortens a server id for use in offsets, which every recoverable broadcast carries. 32 random
+ * bits are enough to tell servers apart.
  */
 function shortened(uid: string): string {
   return uid.slice(0, 8)

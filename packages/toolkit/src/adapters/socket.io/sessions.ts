@@ -59,8 +59,8 @@ export class Sessions {
     const { queue, share } = this
     for (let oldest = queue.first; oldest !== undefined; oldest = queue.first) {
       if (oldest.endsAt > now && queue.size <= MAX_SESSIONS) {
-        // Like the broadcast log, use at most three quarters of the available memory (our own plus
-        // the free memory), so that neither can crowd out the other.
+        // Leave memory for the broadcast log, which follows the same rule. The sessions may grow
+        // only until they are three times as large as the budget's remaining free memory.
         if (this.bytes <= 3 * share.room) return
         share.refuse()
       }

@@ -53,8 +53,9 @@ export class RunningJobs implements Feature {
   }
 
   /**
-   * Waits only for the runs that are tracked at this moment. A leaving process wins no further
-   * claims, so a frequent job cannot keep it waiting.
+   * Waits for the current runs to end. It ignores runs that become due later, or a frequent job
+   * could keep it waiting. Those runs never execute here, because a leaving process wins no new
+   * claims.
    */
   handOver(deadline: number): Promise<unknown> {
     const earlier = [...this.runs]

@@ -13,10 +13,13 @@ const isHit = tuple(text, number, number, number)
 const areRows = list(isRow)
 
 /**
- * The throttler protocol of release 0.3, which sends JSON rows. That release adds received hits to
- * its own instead of merging them, so we remove an entry from our log before we send it. The
- * protocol has no message for the end of a handover, so each of the two processes keeps fetching
- * keys from the other.
+ * The throttler protocol of release 0.3, which sends JSON rows.
+ *
+ * That release adds received hits to its own, even if it already has them. To avoid counting a hit
+ * twice, we remove an entry from our log before we send it.
+ *
+ * In this protocol, a process cannot report that it has handed over all its keys. So both sides
+ * keep asking each other for keys.
  */
 export function legacyHits(
   state: OwnedState<Hit, Recorded, Copy>,
