@@ -2,9 +2,11 @@ import type { Clock } from '../runtime/runtime.ts'
 
 /**
  * A logical clock that orders the rate limit calls of all processes. It advances with the monotonic
- * clock, and jumps to any higher time that it receives, so all processes follow the one that is
- * furthest ahead. `catchUp` keeps it from staying behind the wall clock, which releases up to 0.6
- * use to order their `set` and `delete` operations. The argument `now` is the monotonic time in ms.
+ * clock, and jumps forward when it receives a higher time. All processes therefore follow the clock
+ * that is furthest ahead.
+ *
+ * Releases up to 0.6 order their `set` and `delete` operations by the wall clock, so `catchUp`
+ * keeps this clock from falling behind it. The methods take the monotonic time in ms as `now`.
  */
 export class LogicalClock {
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>

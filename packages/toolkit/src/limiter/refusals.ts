@@ -66,9 +66,10 @@ export class Refusals {
   }
 
   /**
-   * Records that this process may have missed a message about a key's reset at any time up to `at`.
-   * Cached refusals are then rechecked with their keys' owners when they are used. The rechecks of
-   * a refusal stop once its owner has confirmed it at least `SETTLE_MS` after `at`.
+   * Call this if a message about a key's reset may have been lost before `at`. Cached refusals may
+   * then be wrong, so they are rechecked with their owners when used. The reset may be slow to
+   * reach the owner too, so an answer only ends the rechecks once `SETTLE_MS` has passed since
+   * `at`.
    */
   doubt(at: number): void {
     this.doubtsUntil = Math.max(this.doubtsUntil, at + SETTLE_MS)

@@ -4,8 +4,8 @@ import type { Clock } from '../runtime/runtime.ts'
 import { type Counted, KEY_BYTES, type Take } from './counts.ts'
 
 /**
- * The fraction of a key's remaining limit that all processes together may reserve. Each process
- * computes the remaining limit from the owner's reply to its own last request for a reserve.
+ * The fraction of a key's remaining limit that all processes together may reserve. A process learns
+ * the remaining limit from the owner whenever it asks for a reserve.
  */
 const RESERVED_PART = 1 / 4
 /**
@@ -43,9 +43,8 @@ interface Reserve {
   /** `spendUntil` on the wall clock, which keeps running while the machine is suspended. */
   spendUntilWall: number
   /**
-   * When this entry is dropped. That is the latest time at which the key's window can end at the
-   * owner, or at which the reserve can expire if it was granted for only part of the window
-   * (`validMs`).
+   * When this entry is dropped. By then the key's window has ended at the owner, even with clock
+   * drift. If the reserve covers only part of the window (`validMs`), the end of that part applies.
    */
   endsAt: number
 }

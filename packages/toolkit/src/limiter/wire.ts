@@ -3,15 +3,13 @@ import type { Codec } from './owned/wire.ts'
 
 const operations: readonly Operation[] = ['add', 'set', 'adjust', 'extend', 'delete']
 
-/**
- * The flag, in an operation's type byte or a result's flags, which says that a logical time
- * follows.
- */
+/** This bit means that a logical time follows. Both operations and results use it. */
 const NUMBERED = 8
 
 /**
- * Creates a codec for rate limit operations. On the wire, a negative limit stands for `hostLimit`:
- * the limit of the library that an adapter plugs into, which does not cause a refusal.
+ * Creates a codec for rate limit operations. An adapter's operation has no limit of its own, but
+ * may carry its library's limit (`hostLimit`). That value is sent in the limit field, as a negative
+ * number.
  */
 const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => ({
   write(writer, { key, cost, limit, hostLimit, windowMs, operation, at }) {

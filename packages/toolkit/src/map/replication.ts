@@ -42,9 +42,9 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   }
   for (const member of membership.peers) present(member)
   membership.present.add(present)
-  // Stop replicating to a member only when its failure is confirmed. An early failure report may be
-  // wrong, and the member must then not miss any write, least of all one that was made before a
-  // lease was released.
+  // Keep replicating to a member until it has left or its failure is confirmed. An early failure
+  // report may be wrong. The member must then not miss any write, least of all one that was made
+  // before a lease was released.
   provisional.confirmed.add((name) => {
     replica.absent(name)
     for (const successor of membership.peers) if (successor.name === name) present(successor)

@@ -23,8 +23,7 @@ export interface Feature {
    * Moves anything that clients are routed to, such as live objects, to other processes. It is
    * called after a shutdown signal while the servers still listen, but only if hearsay itself is
    * going to exit the process.
-   * @param startsAt the time at which the shutdown delay ends, and from which the time limit for
-   * running work is counted
+   * @param startsAt when the shutdown delay ends. The time limit for running work starts then.
    */
   vacate?(startsAt: number, deadline: number): Promise<unknown>
   /**
@@ -45,10 +44,11 @@ export interface Feature {
   handOver?(deadline: number, graceMs: number): Promise<unknown>
   /**
    * Asks an adapter to disconnect its framework's clients, so that they reconnect to another
-   * process. It is called with `polling` before the servers stop listening, and with `all` when
-   * running work is done and the process is about to exit. It resolves with whether it disconnected
-   * any clients. If it did for `all`, the node repeats the handover, because disconnecting may have
-   * changed state.
+   * process. Resolves with whether it disconnected any.
+   *
+   * The node calls it with `polling` before the servers stop listening, and with `all` once running
+   * work is done. Disconnecting may change state, so the node repeats the handover if the call with
+   * `all` resolves with true.
    */
   disconnect?(clients: Clients): Promise<boolean>
   /**
@@ -57,8 +57,9 @@ export interface Feature {
    */
   completeWork?(deadline: number): unknown
   /**
-   * Called when the process is about to exit. Returns a description of any shared state that no
-   * remaining process has a copy of, for a warning.
+   * Describes any shared state that no remaining process has a copy of, for a warning. Called at
+   * the end of a shutdown that a signal started, unless the process seems to run on a developer's
+   * machine.
    */
   lastCopy?(): string | undefined
   /**

@@ -6,7 +6,7 @@ const LONGEST_WAIT_MS = 10_000
 /** A member that has a replica of the maps. */
 interface CopySource {
   readonly name: string
-  /** Whether this process has, at least once, received all of that member's data. */
+  /** Whether this process had all of that member's writes when the two last compared their data. */
   readonly isCaughtUpWith: boolean
 }
 
@@ -63,9 +63,9 @@ export class InitialCopy {
   }
 
   /**
-   * The members whose maps we still wait for. Until a process that has finished joining has sent us
-   * all its maps, we wait even for unreachable members, because they may only be busy. After that
-   * we wait only for reachable members, and only while we are still joining.
+   * The members whose maps we still wait for. At first that includes unreachable members, because
+   * they may only be busy. That changes once we have a full copy from one process that has finished
+   * joining. We then wait only for reachable members, and only while we are still joining.
    */
   private awaited(): string[] {
     const { node } = this

@@ -22,10 +22,7 @@ type Send<Take, Result> = (
 ) => Promise<void>
 
 interface Batch<Take, Result> {
-  /**
-   * A hash of the list of processes that own keys, as it was when the batch's first operation was
-   * added.
-   */
+  /** A hash of the list of key owners, taken when this batch was created. */
   readonly view: string
   readonly takes: Take[]
   readonly callbacks: ResultCallback<Result>[]

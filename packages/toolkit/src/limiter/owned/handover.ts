@@ -7,9 +7,9 @@ import type { OwnerPeers } from './peers.ts'
 import { decode, encode, keyCodec } from './wire.ts'
 
 /**
- * The fraction of `answerMs` that a key's new owner may spend fetching the entry from the former
- * owner, in addition to the network's round trips. An operation on the key waits for that fetch,
- * and must still be answered before its caller times out.
+ * A key's new owner may have to fetch the count from the former owner while a caller waits. The
+ * fetch gets only this fraction of `answerMs`, plus time for the network, so that the caller is
+ * still answered before it times out.
  */
 const FETCH_PART = 0.6
 const STORE_MS = 2_000
@@ -34,7 +34,7 @@ export class CountHandover<Copy extends Keyed> {
   private readonly seen: LastSeen
   private readonly legacy: () => Legacy<never, unknown, Copy>
   /**
-   * A hash of the list of key owners, as it was when all local keys were last checked for a new
+   * A hash of the list of key owners. When it changes, `run` checks every local key for a new
    * owner.
    */
   private checkedView: string | undefined
@@ -109,17 +109,20 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Called before operations are sent to the process that owns their keys. If we are still handing
-   * those keys' counts over to it, the counts are saved in `LastSeen`, so that this process can
-   * continue from them if that owner does not answer.
-   * @param view the hash of the list of owners when the operations were queued. If it has changed
-   * since, the counts may be back in our table, and are saved too.
+   * Call this before sending operations to their keys' owner, because they may overtake the
+   * handover. It saves our counts for those keys in `LastSeen`. If the owner does not answer, we
+   * can then continue from those counts.
+   * @param view identifies the owners at the time when the operations were queued. A change of
+   * owners since then may have moved the counts back into our table.
    */
   overtaken(takes: readonly Keyed[], view: string): void {
     if (!this.isDone || view !== this.peers.view) this.remember(takes, undefined)
   }
 
-  /** Schedules a handover for those of the just written keys that belong to another process. */
+  /**
+   * Call this after writing keys to our table. Keys that another process owns are queued for a
+   * handover.
+   */
   check(written: readonly Keyed[]): void {
     for (const { key } of written) {
       if (this.peers.otherOwner(key) !== undefined) this.pending.add(key)
@@ -229,9 +232,9 @@ export class CountHandover<Copy extends Keyed> {
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
       if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)
       const { moved } = this
-      // `store` has saved the counts in `LastSeen`, but save them again. If this process became the
-      // keys' owner again while the request was in flight, the saved counts were moved out of
-      // `LastSeen` into its table.
+      // Save the counts in `LastSeen` before we forget the entries below. `store` has saved them
+      // too, but those copies may be gone: they move back into our table if we become the owner
+      // again during the request.
       if (this.peers.remembers(owner)) this.remember(copies, this.peers.instanceOf(owner))
       for (const copy of copies) {
         // Forget an entry only if its owner has acknowledged it and still owns the key, and the

@@ -76,8 +76,8 @@ export interface Kind<Take, Result, Copy> extends Scope {
   readonly table: Table<Take, Result, Copy>
   readonly takes: Codec<Take>
   /**
-   * The codec for operations that are sent to a key's owner that runs release 0.5 or earlier. Only
-   * needed if those releases cannot read the `takes` codec.
+   * Encodes operations for owners that run release 0.5 or earlier. Omit it if those releases can
+   * read the `takes` codec.
    */
   readonly earlierTakes?: Codec<Take>
   /**
@@ -95,7 +95,9 @@ export interface Kind<Take, Result, Copy> extends Scope {
   stateAfter(take: Take, result: Result): KeyState
 }
 
-/** The requests to a process of an older release that used its own protocol for this algorithm. */
+/**
+ * A client for the rate limit protocol of an old release, used when a peer still runs that release.
+ */
 export interface Legacy<Take, Result, Copy> {
   count(member: string, takes: readonly Take[], timeoutMs: number): Promise<Result[] | undefined>
   /** Sends entries to a member, and resolves with whether they have arrived. */

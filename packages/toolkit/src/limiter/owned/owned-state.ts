@@ -75,8 +75,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private readonly own: TakeBatcher<Take, Result>
   private readonly forwarded: TakeBatcher<Take, Result>
   /**
-   * The promise of the latest operations that are waiting for entries to be fetched from former
-   * owners. Later operations queue behind it, to keep their order.
+   * Keeps operations in order while some of them wait for counts from former owners. It resolves
+   * when the last waiting batch may be counted, and new operations wait for it.
    */
   private queue: Promise<unknown> | undefined
   private readonly warnings = new WarningInterval()
@@ -105,9 +105,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
     peers.respond(peers.handlers.count, decoded, ({ view: head, takes }, caller) => {
       const view = viewFor(peers.instanceOf(node.self.name), head)
-      // An undefined `view` means that the request is addressed to an earlier process with our
-      // name. We lack the counts that the caller sent to that process, so return no results, which
-      // makes the caller count locally.
+      // The caller addressed an earlier process with our name, and we lack the counts that it sent
+      // there. Return no results, which makes the caller count locally.
       if (view === undefined) return encoded([])
       if (view === peers.view && this.isSettled) {
         const { isDone } = this.recovery
@@ -197,11 +196,13 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Handles operations from a caller that disagrees with us about who owns the keys. Normally they
-   * are forwarded to the keys' owners. But a caller that has timed out has counted them locally,
-   * and will report its count to the new owner, so forwarding them too would count them twice. They
-   * are then counted in our own table instead. That is safe, because when we hand our count over,
-   * the owner keeps either that count or its own, and never adds them up.
+   * Forwards operations to their keys' owners, when the caller disagrees with us about who those
+   * are.
+   *
+   * A caller that has timed out is an exception. It has counted the operations locally, and will
+   * report its count to the new owner. Forwarding them would count them twice, so we count them in
+   * our own table instead. Handing that count over later is safe: the owner keeps either our count
+   * or its own, and never adds them up.
    */
   private async forwardFor(caller: Caller | undefined, takes: readonly Take[]): Promise<Result[]> {
     const { kind, node, peers } = this
@@ -247,9 +248,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
-    // Until we know which release the owner runs, we cannot send it the last counts that we saw, so
-    // it may allow a key that has used up its limit. Collect the operations on such keys now.
-    // Below, the owner's answers to those operations are ignored, and they are counted locally.
+    // We cannot send the owner our last seen counts until we know its release. Without them, it may
+    // allow a key that has used up its limit. So note the operations on such keys, and decide them
+    // locally below, whatever the owner answers.
     const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
     // If the owner answers late, the waiting operations are announced to the other processes.
     // Forwarded operations are left out, because the process that made them announces them.
@@ -272,10 +273,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
         const accepted = this.accept(sentAt, owner, takes, read)
-        // If the owners changed while we waited, the counts in this answer may have to be passed on
-        // to new owners. Mark them for that here, and not only after the `await`. Before the
-        // `await` resumes, the member's next message may bring an operation on one of these keys,
-        // which must be counted on top of those counts.
+        // If the owners have changed, the new owners may need the counts in this answer. Record
+        // that now, because after the `await` it may be too late. The member's next message may be
+        // handled first, and an operation in it must continue from these counts.
         if (view !== peers.view) this.recovery.repeat()
         return accepted
       })
@@ -321,9 +321,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     // An owner that is reachable but slow will still receive and count these operations. If the
     // owner is unreachable, the request may be lost, so we must send it our local counts later.
     const willCount = node.canReach(member)
-    // If this process has become a key's owner during the wait, the last count that it saw has
-    // moved from `LastSeen` into its own table. Copy the count back, because unanswered operations
-    // are counted on top of the count in `LastSeen`.
+    // The local fallback continues from the counts in `LastSeen`. If we became a key's owner during
+    // the wait, its count has moved from there into our table, so copy it back.
     this.handover.remember(takes, undefined)
     const knownTo = willCount ? owner : undefined
     for (const take of takes) seen.unanswered(kind.asWindowTake(take), knownTo)
@@ -340,9 +339,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Fetches the keys' entries from their former owners, and then counts the operations.
-   * @param view the hash of the list of owners according to which we own these keys. If the list
-   * has changed after the fetch, the operations are passed to `forwardFor` instead.
+   * Fetches the keys' entries from their former owners, and then counts the operations. If the
+   * owners have changed by then, the keys may no longer be ours, and `forwardFor` takes over.
+   * @param view the value of `peers.view` when the operations were assigned to this process
    */
   private async fetchAndCount(
     takes: readonly Take[],

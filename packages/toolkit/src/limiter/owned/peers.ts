@@ -40,10 +40,11 @@ export class OwnerPeers {
   }
 
   /**
-   * The processes that own keys. Keys normally keep their owners even with fewer processes than
-   * `minimum`, because with an empty list each process would count on its own and allow the whole
-   * limit. The list is still empty below `minimum` if one of the processes runs release 0.5 or
-   * earlier, because such a release hands over no counts in that situation.
+   * The processes that own keys. Keys keep their owners even if the cluster has fewer processes
+   * than `minimum`. Without owners, each process would count alone and allow the whole limit.
+   *
+   * Releases up to 0.5 hand over no counts below `minimum`. If a process runs such a release, the
+   * list is therefore empty until `minimum` is reached.
    */
   get owners(): readonly string[] {
     const { view } = this.node
@@ -110,8 +111,8 @@ export class OwnerPeers {
   }
 
   /**
-   * The other processes whose release remembers the last counts that it saw for keys that it does
-   * not own. Only they are sent notices about keys.
+   * The other processes that remember the last count they saw for other owners' keys. Older
+   * releases do not, and so are sent no notices about keys.
    */
   get remembering(): string[] {
     const { view, self } = this.node

@@ -6,15 +6,18 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { Scope } from './kind.ts'
 
 // When the owners of rate limit keys change, each process hands its entries over to the new owners.
-// It announces its progress in a member state entry that is named after the algorithm. The value is
-// `EMPTY` (it has no entries), `MOVING` (it has entries to send), or the hash of a list of owners
-// for which it has finished a handover. That hash is only kept up to date while some peer's release
-// cannot ask for the progress with a request. Releases with a legacy protocol announce nothing.
+// It announces its progress in its member state, under the algorithm's name:
+// - `EMPTY`: it has no entries.
+// - `MOVING`: it has entries to send.
+// - A hash of the list of owners: it has finished the handover to those owners.
+//
+// Current releases ask for the progress with a request, so the hash is only kept up to date while
+// an older peer needs it. Releases with a legacy protocol announce nothing.
 const EMPTY = 'empty'
 const MOVING = 'moving'
 /**
- * When another process asks whether this one has finished handing over its rate limit entries, how
- * long this process waits for that to become true before it answers false.
+ * Other processes ask us whether our handover has finished. If it has not, we give it this long to
+ * finish before we answer no.
  */
 const WAIT_MS = 500
 export const NOBODY: readonly string[] = []
@@ -30,11 +33,10 @@ export type Stage = 'empty' | 'done' | 'sending' | 'left over'
  * Tracks which processes may still have rate limit entries for keys that this process owns. A
  * process that has none is "settled".
  *
- * With rendezvous hashing, a key never moves between two processes that both remain owners,
- * whichever other processes come or go. So once another process has handed over all our keys, it
- * stays settled as long as it and this process both remain owners. Only a new process has to ask
- * the others whether they have finished, and a membership change costs a few messages per process
- * instead of per pair of processes.
+ * With rendezvous hashing, a key never moves between two processes that both remain owners. Suppose
+ * that B has handed all of A's keys to A. Then B stays settled for A while both are owners, whoever
+ * else comes or goes. So when C joins, only C has to ask the others whether they have finished. A
+ * membership change thus costs a few messages per process, instead of per pair of processes.
  */
 export class Progress {
   private readonly node: ClusterNode
@@ -55,8 +57,7 @@ export class Progress {
   private owners = NOBODY
   private stage: Stage = 'empty'
   /**
-   * The hash of the list of owners as it was when `stage` was reported. After the owners have
-   * changed, `stage` is out of date.
+   * Identifies the owners that `stage` refers to. Once the owners change, `stage` is out of date.
    */
   private stageView = ''
   /**
@@ -97,10 +98,9 @@ export class Progress {
   }
 
   /**
-   * Records how far this process has got in handing over its entries. Other processes normally ask
-   * for that with a request, so the member state is updated only in three cases: the stage is
-   * `empty` or `left over`, the announced `EMPTY` or `MOVING` has to be replaced, or some peer's
-   * release cannot ask.
+   * Records how far this process has got with its handover. Other processes normally ask for that
+   * with a request. So we update the member state only when the stage `empty` or `left over` begins
+   * or ends. While an older peer cannot ask, we announce every stage.
    */
   report(stage: Stage): void {
     const { capabilities, state } = this.node
@@ -141,10 +141,9 @@ export class Progress {
     const { capabilities, state } = this.node
     const { name, handler } = this.scope
     const progress = state.get(member, name)
-    // A member that announces no handover progress normally has no entries for our keys. The
-    // exception is an algorithm whose owners are the processes with a certain request handler. If
-    // the member has that handler, it runs an older release, which may have such entries at any
-    // time.
+    // A member that announces no progress normally has no entries for our keys. But some algorithms
+    // pick their owners by a request handler. A member that has this handler and announces nothing
+    // runs an older release, and may hold our entries at any time.
     if (progress === undefined)
       return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY
@@ -164,9 +163,9 @@ export class Progress {
   }
 
   /**
-   * Forgets that another process has finished its handover to this process, when either of the two
-   * stops being an owner. Keys may then move between the two, and move back later, so the earlier
-   * handover no longer proves that the other process has none of our entries.
+   * Updates `settled` after the owners have changed. If a process stops being an owner, its keys
+   * move to other processes, and may move back later. Its earlier handover to us then proves
+   * nothing, so we forget it. If we stop being an owner ourselves, we forget all handovers.
    */
   private followView(): void {
     const { self } = this.node

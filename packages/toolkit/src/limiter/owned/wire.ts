@@ -1,21 +1,25 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 
-// The wire format of the rate limit requests between processes. It is binary instead of JSON, because
-// a busy server sends one such request for each request that it serves.
+// The wire format of the rate limit requests between processes. It is binary instead of JSON,
+// because a server may send one such request for each request that it serves.
 //
-//   handler                request              reply
-//   hearsay:KIND:count     head text | takes    results; the head is "VIEW" or "VIEW INSTANCE"
-//   hearsay:KIND:fetch     keys                 copies
-//   hearsay:KIND:store     copies               nothing
-//   hearsay:KIND:restore   tallies              nothing
-//   hearsay:KIND:notice    tallies              one-way
-//   hearsay:KIND:late      head text | takes    one-way; the head is "ORDER OWNER"
+//   handler                request                        reply
+//   hearsay:KIND:count     "VIEW INSTANCE", operations    results
+//   hearsay:KIND:fetch     keys                           entries (`Copy`)
+//   hearsay:KIND:store     entries (`Copy`)               empty
+//   hearsay:KIND:restore   key states (`Tally`)           empty, or one-way
+//   hearsay:KIND:notice    key states (`Tally`)           one-way
+//   hearsay:KIND:late      "ORDER OWNER", operations      one-way
+//
+// KIND names the algorithm. The quoted parts are text headers. VIEW is a hash of the list of key
+// owners. INSTANCE is the receiver's instance id, which is left out for releases up to 0.5. ORDER
+// is a Lamport time, and OWNER names the owner whose answer is late.
 
 /**
- * A count request normally starts with a hash of the sender's list of key owners. A forwarded
- * request has this value instead. The receiver then counts the operations without comparing the
- * lists, so that requests are not forwarded in circles. It only forwards them again if its own list
- * of owners changes before it has counted them.
+ * Marks a forwarded count request. It takes the place of the hash with which the receiver normally
+ * checks that both sides see the same key owners. The receiver skips that check, so requests cannot
+ * be forwarded in circles. It forwards the operations again only if the owners change before it has
+ * counted them.
  */
 export const FORWARDED = ''
 
@@ -28,8 +32,8 @@ export function addressed(instance: string, view: string): string {
 }
 
 /**
- * Returns the hash of the sender's list of key owners from a request's header, or undefined if the
- * request is addressed to another process instance.
+ * Parses the header of a count request. Returns the sender's hash of the list of key owners.
+ * Returns undefined if the request is meant for another process instance.
  */
 export function viewFor(instance: string, head: string): string | undefined {
   const space = head.indexOf(' ')

@@ -38,15 +38,14 @@ interface SeenCount {
    */
   count: number
   /**
-   * The total cost of the operations in this window that the key's owner has left unanswered: this
-   * process's own, and those that other processes have announced.
+   * The total cost of the operations in this window that the key's owner has left unanswered. It
+   * includes those that we allowed locally, and those that other processes have announced.
    */
   late: number
   /**
-   * How much of its share of the limit this process has used by counting locally in this window.
-   * Its share is the limit divided by the number of processes. Each operation adds its cost times
-   * that number, but no more than the limit, so the share is used up when this value reaches the
-   * limit. Operations without a limit add nothing.
+   * While the owner does not answer, each process may allow only an equal share of the limit. This
+   * is how much of our share we have used in this window. It is scaled so that it reaches the limit
+   * when the share is used up (see `shareOf`). Operations without a limit add nothing.
    */
   shareUsed: number
   isBlocked: boolean
@@ -105,8 +104,8 @@ export class LastSeen {
   /** Called when the end of a key's window had to be guessed. */
   onGuess: ((key: string) => void) | undefined
   /**
-   * Called when a count is written from a source other than an owner's answer, because the key's
-   * current owner may not know that count.
+   * Called when a key's entry changes, except through an answer from its owner. The listener checks
+   * whether the current owner has to be sent the count.
    */
   onWrite: ((key: string) => void) | undefined
   readonly logicalClock: LogicalClock
@@ -125,9 +124,9 @@ export class LastSeen {
    */
   private readonly confirmed: Expiring<{ readonly setAt: number; readonly endsAt: number }>
   /**
-   * While a key's owner does not answer, this process may only allow its share of the limit. For
-   * each key, this map has the part of that share that `hold` has set aside for operations that are
-   * still waiting for the owner.
+   * While a key's owner does not answer, this process may allow only its share of the limit.
+   * Operations that still wait for the owner may need part of that share. `hold` sets that part
+   * aside here, by key.
    */
   private readonly held = new Map<string, { takes: number; share: number }>()
 
@@ -159,13 +158,13 @@ export class LastSeen {
     return [...this.usedUp.keys(), ...this.pending.keys(), ...this.open.keys()]
   }
 
-  /** Processes a notice that a key's owner has sent to all processes. */
+  /** Processes a notice from a key's owner. */
   noticed(tally: Tally, owner: string): void {
     const { key, setAt, stamp, isUsedUp } = tally
     const now = this.clock.now()
-    // The notice may only confirm a `set` or `delete` that we have already applied locally. In that
-    // case keep our entry, which includes the operations counted locally since, unless the notice
-    // says that the key is used up.
+    // If the notice just confirms a `set` or `delete` that we have already applied, our entry is
+    // the better one. It also includes the operations that we have counted since. Keep it, unless
+    // the notice says that the key is used up.
     const isKnown = setAt !== undefined && setAt === this.pending.get(now, key)?.setAt
     if ((setAt && setAt < this.lastReset(now, key)) || !this.accepts(now, key, setAt, owner)) return
     if (!isUsedUp && (isKnown || this.find(now, key) === undefined)) return
@@ -222,13 +221,13 @@ export class LastSeen {
   }
 
   /**
-   * Counts an operation locally, because the key's owner did not answer. The processes may not hear
-   * from each other either, so each allows only its share of the limit, although its first
-   * operation may exceed that share.
+   * Counts an operation locally, because the key's owner did not answer. The processes may be cut
+   * off from each other too, so each allows only its share of the limit. Its first operation may
+   * exceed that share.
    *
-   * No share applies to an adapter's operation without a limit, because enforcing a share would
-   * mean reporting an inflated count. The adapter's library may block a client for a long time, so
-   * it must see only the hits that really happened.
+   * Adapters pass no limit, because their library compares the count with its own limit. We could
+   * enforce a share there only by reporting too high a count, and we do not. The library may block
+   * a client for a long time, so it must see only real hits.
    */
   countAlone(made: Take, processes: number): Counted {
     const now = this.clock.now()
@@ -256,11 +255,10 @@ export class LastSeen {
   }
 
   /**
-   * Called when a key's owner is late with its answer, and the waiting operations are about to be
-   * announced to the other processes. Returns the operations to announce: those that change a
-   * count, and that fit into this process's share of the limit (the limit divided by the number of
-   * processes). Their cost is set aside from that share until `release` is called, so several
-   * waiting batches together never announce more than the share.
+   * Picks the operations to announce to the other processes while a key's owner is late. An
+   * operation is picked if it changes a count and fits into this process's share of the limit. Its
+   * cost is set aside until `release` is called, so several waiting batches together cannot exceed
+   * that share.
    */
   hold(takes: readonly Take[], processes: number): HeldShare {
     const now = this.clock.now()
@@ -304,8 +302,8 @@ export class LastSeen {
   }
 
   /**
-   * Returns the state of a key that the given owner may be missing: first any `set` or `delete`
-   * that no owner has confirmed, and then the count.
+   * Returns the reports about a key that the given owner may lack. An unconfirmed `set` or `delete`
+   * comes before the count.
    */
   talliesFor(key: string, owner?: string): Tally[] {
     const now = this.clock.now()
@@ -335,11 +333,12 @@ export class LastSeen {
   }
 
   /**
-   * Whether to ignore an owner's answer that allows an operation on a key that this process found
-   * used up while counting locally. An owner that resumes after a stall reads its links one at a
-   * time. Its first answers may therefore miss the operations that other processes sent during the
-   * stall, and wrongly allow the key. Once such an answer has arrived, the owner has had time to
-   * catch up, so it is trusted for operations that are sent afterwards.
+   * Whether to ignore an owner's answer and decide the operation locally.
+   *
+   * Suppose that the owner stalls, and we find a key used up by counting locally. When the owner
+   * resumes, it reads its links one at a time. Its first answers may miss the operations of other
+   * processes, and wrongly allow the key. Once such an answer has arrived, the owner has had time
+   * to catch up. We trust it again for operations that we send after that.
    */
   overrules(sentAt: number, take: Take, answer: KeyState, owner: string): boolean {
     const seen = this.usedUp.size === 0 ? undefined : this.usedUp.get(sentAt, take.key)
@@ -360,8 +359,9 @@ export class LastSeen {
   }
 
   /**
-   * Forgets a key's count after this or another process has set or deleted the key. The count is
-   * kept if a `set` or `delete` is already recorded here and still awaits the owner's confirmation.
+   * Forgets a key's count after any process has set or deleted the key. The exception is a key with
+   * a `set` or `delete` that we applied locally, and that the owner has yet to confirm. We keep
+   * that state, because we may still have to send it to the owner.
    */
   lift(key: string): void {
     if (this.pending.get(this.clock.now(), key) === undefined) this.delete(key)
@@ -373,11 +373,11 @@ export class LastSeen {
   }
 
   /**
-   * Returns the key's `set` or `delete` that no owner has confirmed, if it should be sent to the
-   * given owner. One case is special: another process made the operation, and sent it to a former
-   * owner. The new owner may have received its effect without its logical time, and would then
-   * apply it a second time. So we only send it if we have counted operations on the key since.
-   * Otherwise we leave it to the process that made the operation.
+   * Returns the key's unconfirmed `set` or `delete`, if we should send it to the given owner.
+   *
+   * Suppose that another process sent it to owner A, and the key then moved to B. B may have
+   * received the result without its logical time, and would apply the operation a second time. So
+   * we leave it to that other process, unless we have counted operations on the key since.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -439,9 +439,8 @@ export class LastSeen {
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
-    // `overrules` ignores an owner's answers only for a key that this process found used up by
-    // counting locally. If the owner itself reports that the key is used up, its later answers can
-    // be trusted, so turn that check off.
+    // An owner that reports the key as used up has caught up, so `overrules` need not distrust its
+    // later answers. Negative infinity turns that check off.
     seen.refusesUntil = isUsedUp ? Number.NEGATIVE_INFINITY : undefined
     this.classify(at, key, seen, isUsedUp)
   }
@@ -523,10 +522,10 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 }
 
 /**
- * Whether `state`, the count that this process had as the key's owner, should replace the key's
- * entry in `LastSeen`. It only replaces an entry that was built from unanswered operations, and
- * only if `state` has a higher count or is blocked. An entry that came from a later owner is kept
- * even if its count is lower, because the key may have been set or deleted since.
+ * Whether the count that we had as the key's owner (`state`) should replace its entry in
+ * `LastSeen`. An entry that we built from unanswered operations is a guess, so a higher count or a
+ * block replaces it. An entry from a later owner stays even if it is lower, because the key may
+ * have been set or deleted since.
  */
 function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
   return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)

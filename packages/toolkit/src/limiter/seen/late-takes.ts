@@ -37,8 +37,8 @@ interface Announcement {
 }
 
 /**
- * Tracks the operations that one owner has left unanswered, and that this process has announced to
- * the other processes but not counted yet.
+ * The state for one owner whose answers are late. It exists while we have announced batches to the
+ * other processes and not yet counted them.
  */
 interface UndecidedTakes {
   announcements: number
@@ -51,15 +51,16 @@ interface UndecidedTakes {
 }
 
 /**
- * Lets the processes share one limit while a key's owner does not answer, instead of each allowing
- * a whole limit.
+ * Lets the processes see each other's operations while a key's owner does not answer, so that they
+ * can still enforce one limit together.
  *
- * Halfway through its wait for the owner, a process announces its waiting operations to the other
- * processes. During the second half, which is normally longer than a round trip, it reads their
- * announcements. So if two connected processes count a key locally, at least one of them knows the
- * operations of both, and no caller waits longer because of this. If each knows the other's
- * operations, a Lamport clock decides whose came first. Without that order, each might count the
- * other's operations first, and refuse all its own.
+ * Halfway through its wait for the owner, a process announces its waiting operations to the others.
+ * It reads their announcements during the second half, so no caller waits longer. That half is
+ * normally longer than a round trip. So if A and B both count a key locally, the later one has
+ * already received the other's announcement, provided that they are connected.
+ *
+ * If each has received the other's, a Lamport clock decides whose operations came first. Otherwise
+ * both might count the other's operations first, and refuse all their own.
  */
 export class LateTakes {
   private readonly node: ClusterNode
@@ -79,9 +80,9 @@ export class LateTakes {
       const announcement = { ...received, from }
       const undecided = this.undecided.get(received.owner)
       undecided?.held.push(announcement)
-      // Other processes' operations are held back while ours wait for the same owner. But apply a
-      // `set` or `delete` immediately, because the next operations must be counted after it.
-      // Applying it again later has no effect.
+      // While our own batches wait for the same owner, `end` counts these operations later, in
+      // Lamport order. A `set` or `delete` cannot wait, because the next operations must be counted
+      // after it. Applying it again later has no effect.
       const isDue = (take: Take) => !undecided || (take.at !== undefined && overwrites(take))
       this.count({ ...announcement, takes: received.takes.filter(isDue) })
     })
@@ -95,9 +96,9 @@ export class LateTakes {
   }
 
   /**
-   * Ends a batch's wait for the owner. Calls `decide`, which delivers the batch's results, after
-   * counting the operations of other processes that are ordered before this batch, and before
-   * counting those that are ordered after it.
+   * Ends a batch's wait for the owner. Other processes may have announced operations meanwhile, and
+   * those with an earlier Lamport time are counted first. Then `decide` delivers this batch's
+   * results. Operations with a later time are counted after that.
    */
   end(waiting: WaitingBatch, isAnswered: boolean, decide: () => void): void {
     if (waiting.order === undefined && !isAnswered) this.announce(waiting, false)
@@ -149,11 +150,9 @@ export class LateTakes {
   }
 
   /**
-   * Tells the other processes about a batch of operations that the keys' owner has not answered
-   * yet.
-   * @param isOnTime false if the announcement is delayed. Other processes may then have allowed
-   * their own operations without knowing of this batch, so this batch is ordered after all of
-   * theirs.
+   * Tells the other processes about a batch that the owner has not answered yet.
+   * @param isOnTime false if this announcement comes late. The others may already have allowed
+   * operations without knowing of our batch, so we count all of theirs before ours.
    */
   private announce(waiting: WaitingBatch, isOnTime: boolean): void {
     const { peers } = this

@@ -35,10 +35,11 @@ export class Notices {
   private isPaused = false
   private caller: string | undefined
   /**
-   * The instance ids of the processes that have been sent the list of keys that have used up their
-   * limits. The set has at most `MAX_INFORMED` ids. A process stays in it while it is absent, so
-   * that it is not sent the list again when it returns from a network split. That process may have
-   * reset some keys during the split, and our outdated counts would block those keys again.
+   * The processes that we have told which keys have used up their limits, by instance id. At most
+   * `MAX_INFORMED` are kept.
+   *
+   * An absent process stays in the set, so that it is not told again after a network split. It may
+   * have reset some keys during the split, and our outdated counts would block them again.
    */
   private readonly informed = new Set<string>()
 
@@ -74,10 +75,9 @@ export class Notices {
   }
 
   /**
-   * Counts a caller's operations. Notices that this counting triggers are sent to the caller only
-   * after its answer, because their counts include the caller's operations. If the caller read such
-   * a notice first and then timed out, it would add the same operations to that count again. The
-   * notice of a `set` or `delete` may arrive before the answer (see `send`).
+   * Counts a caller's operations, and delays the resulting notices to that caller until it has its
+   * answer. A notice's count already includes the operations. A caller that read it and then timed
+   * out would add them a second time. `send` has the exceptions.
    */
   countFor<Take, Result>(
     caller: string | undefined,
@@ -138,9 +138,9 @@ export class Notices {
     this.sendChanges(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
       // The process whose operations we are counting gets most notices only after our answer. If it
-      // read a notice first and then timed out, it would add its operations to a count that already
-      // includes them. The notice of a key that was just set or deleted need not wait, because that
-      // key's count includes no such operations.
+      // read a notice first and then timed out, it would count its operations twice. Urgent notices
+      // and those of deleted keys need not wait. They report a `set` or `delete`, so their counts
+      // include no earlier operations.
       const waits = ([key]: Change): boolean =>
         key !== urgentKey && this.table.keyStateOf(key) !== undefined
       const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]

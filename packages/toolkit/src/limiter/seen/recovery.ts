@@ -22,14 +22,14 @@ export class CountRecovery {
   private readonly seen: LastSeen
   private readonly notices: Notices
   /**
-   * Identifies the set of owners for which `run` has sent, or is now sending, the counts that this
-   * process last saw. Undefined if `run` has to go through all keys again.
+   * Identifies the owners at the start of the latest pass of `run`. Undefined if `run` has to go
+   * through all keys again.
    */
   private doneView: string | undefined
   private isRunning = false
   /**
-   * For each caller and key with operations that have arrived but are not counted yet, a promise
-   * that resolves when they are counted.
+   * Tracks the operations that have arrived but are not counted yet, by caller and key. Each
+   * promise resolves when they are counted.
    */
   private readonly uncounted = new Map<string, Promise<unknown>>()
   private listedOwners: readonly string[] | undefined
@@ -75,11 +75,10 @@ export class CountRecovery {
   }
 
   /**
-   * Makes the counts that a caller reports wait until the operations that it sent earlier have been
-   * counted here. A caller that times out counts its operations locally, and may send us the
-   * resulting count. If we adopted that count first and then counted the operations, they would be
-   * included twice.
-   * @param fetched resolves when the keys' entries have been fetched from their former owners. The
+   * Prevents a caller's operations from being counted twice. A caller that times out counts them
+   * locally, and may send us the resulting count. If we adopted that count and then counted the
+   * operations, we would include them twice. So its count waits until we have counted them.
+   * @param fetched resolves when the keys' entries have arrived from their former owners. The
    * operations are counted right then, before any later ones.
    */
   holdUntil(fetched: Promise<unknown>, caller: string, takes: readonly Keyed[]): void {
@@ -115,10 +114,9 @@ export class CountRecovery {
    */
   async run(): Promise<void> {
     if (this.doneView === this.view) return
-    // The owners have changed, or `repeat` was called, so all keys must be checked again. Record
-    // that now, even if a pass over the keys is running. The owners may change back before that
-    // pass notices, and it would then look complete although it sent some counts to the wrong
-    // owners.
+    // Request a new pass over the keys, even if one is running. Suppose that the owners change, and
+    // change back before the running pass notices. That pass would look complete, although it sent
+    // some counts to the wrong owners.
     this.repeat()
     if (this.isRunning) return
     this.isRunning = true

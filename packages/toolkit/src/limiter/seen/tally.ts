@@ -25,10 +25,12 @@ export interface KeyState {
 export interface Tally extends KeyState {
   readonly key: string
   /**
-   * The logical time as of which this report is valid: a `set` or `delete` of the key after this
-   * time makes the report out of date. The value is normally `setAt`. But an owner that has taken
-   * over a key may not know when the key was last set or deleted. So if `setAt` is 0 or unknown,
-   * the value is the time when the reporting process read or received the count.
+   * The logical time of this report. A later `set` or `delete` of the key makes the report out of
+   * date.
+   *
+   * It normally equals `setAt`. But `setAt` may be 0 or unknown, for example after the key has
+   * moved to a new owner. The reporting process then uses the time at which it read or received the
+   * count.
    */
   readonly stamp: number
   /**
@@ -43,10 +45,11 @@ export const UNUSED: KeyState = { count: 0, resetAfterMs: 0, isBlocked: false, i
 const [BLOCKED, USED_UP, NUMBERED, NEVER_RESET, RESET] = [1, 2, 4, 8, 16]
 
 /**
- * The codec for the key states that processes report to each other. Release 0.6 has no logical
- * clock, and sends `stamp` as its wall time and an age. That wall clock may be ahead of our logical
- * clock, which would make the report look newer than a later `set` or `delete`. So the received
- * time is capped at our logical time.
+ * The codec for the key states that processes report to each other.
+ *
+ * Release 0.6 has no logical clock. It sends its wall time and the report's age instead of `stamp`.
+ * If its clock is ahead, an old report could look newer than a later `set` or `delete`. To prevent
+ * that, `read` caps the received time at our logical time.
  */
 export const tallyCodec = (clock: Pick<Clock, 'now'>, logical: LogicalClock): Codec<Tally> => ({
   write(writer, { key, count, resetAfterMs, stamp, isBlocked, isUsedUp, setAt, isReset }) {

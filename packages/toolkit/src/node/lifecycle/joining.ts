@@ -28,9 +28,8 @@ const STALLED_MS = 5_000
  */
 const LONGEST_EXTENSION_MS = 300_000
 /**
- * The longest time for which the timeout of a `claim` or `lock` call is paused while `isUnsure` is
- * true. In that phase the process has joined, but has not ruled out that a short network outage
- * hides older processes. The phase usually lasts about 6 s.
+ * Claims and locks have to wait while a new process rules out a network outage (see `isUnsure`).
+ * That usually takes about 6 s. `heldMs` extends their timeouts by that wait, up to this limit.
  */
 const LONGEST_HOLD_MS = 8_000
 
@@ -85,11 +84,11 @@ export class Joining implements Feature {
   }
 
   /**
-   * Starts discovery. Resolves when the process has joined, or earlier if joining is slow, in which
-   * case it continues in the background.
-   * @param completeSource returns the coordinator's discovery source once the coordinator's store
-   * records that every process uses it, and undefined before. From then on the coordinator alone
-   * decides claims and leases, so this process can run jobs before it has joined.
+   * Starts discovery. Resolves when the process has joined. If joining is slow, it resolves
+   * earlier, and joining continues in the background.
+   * @param completeSource returns the coordinator's discovery source once every process is known to
+   * use the coordinator, and undefined until then. From then on the coordinator alone decides
+   * claims and leases, so this process can run jobs before it has joined.
    * @throws HearsayError ERR_NAME_TAKEN
    */
   async join(
@@ -150,8 +149,9 @@ export class Joining implements Feature {
   }
 
   /**
-   * How much of the time since `calledAt` was spent in the phase in which `isUnsure` is true.
-   * Claims and locks cannot be decided in that phase, so callers add this time to their timeout.
+   * Returns how much time to add to the timeout of a claim or lock that was requested at
+   * `calledAt`. Such a call has to wait while `isUnsure` is true, unless a coordinator decides it.
+   * The result is at most `LONGEST_HOLD_MS`.
    */
   heldMs(calledAt: number): number {
     const { unsureAt } = this
@@ -198,9 +198,9 @@ export class Joining implements Feature {
   }
 
   /**
-   * Resolves when no new member or data has arrived for `QUIET_MS`, provided that a coordinator
-   * makes all lease decisions. It counts polls instead of elapsed time, so that a blocked event
-   * loop does not use up the wait.
+   * Lets `join` resolve early if a coordinator makes all lease decisions. It then only waits until
+   * no new member or data has arrived for `QUIET_MS`. It counts polls instead of elapsed time, so
+   * that a blocked event loop does not use up the wait.
    */
   private async untilQuiet(): Promise<void> {
     const { node, needsNoPeers } = this
@@ -308,9 +308,9 @@ export class Joining implements Feature {
 
   /**
    * Whether we can rule out that a network outage hides older processes from us. It is enough to
-   * meet a process that has already ruled that out. Otherwise only the oldest known process can
-   * decide: it waits until the addresses that refuse connections have done so for longer than a
-   * short outage would last.
+   * meet a process that has already ruled that out. Otherwise the oldest known process decides. An
+   * address that refuses connections may be unused, or cut off by an outage. So that process waits
+   * until the refusals have lasted longer than a short outage would.
    */
   private isSure(): boolean {
     const { view, self } = this.node

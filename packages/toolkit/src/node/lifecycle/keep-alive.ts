@@ -16,9 +16,8 @@ export class KeepAlive {
   private readonly report: (activity: Activity) => void
 
   /**
-   * @param isAlone true in a test run, where the process looks for no peers. Subscriptions then
-   * keep it alive only after a peer has appeared, since no other process could send it a message
-   * before that.
+   * @param isAlone true in a test run, where the process looks for no peers. No other process can
+   * send it a message, so subscriptions do not keep it alive until a peer appears.
    */
   constructor(report: (activity: Activity) => void, isAlone = false) {
     this.report = report

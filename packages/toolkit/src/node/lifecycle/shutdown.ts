@@ -112,9 +112,9 @@ export class Shutdown {
   }
 
   /**
-   * Whether an SSE response may be forwarding a stream from `cluster.streams`, so that the shutdown
-   * should wait for it. This is only a guess, so it is false when a developer stops the process
-   * with Ctrl-C or a file watcher.
+   * Whether the shutdown should wait for an SSE response, because it may be forwarding a stream
+   * from `cluster.streams`. We cannot know that for sure. A developer who uses Ctrl-C or a file
+   * watcher should not have to wait for a guess, so it is false then.
    */
   private get isRelaying(): boolean {
     const { connections } = this.servers
@@ -122,9 +122,8 @@ export class Shutdown {
   }
 
   /**
-   * For some work we cannot see when it ends, such as an HTTP handler whose client has
-   * disconnected. We assume that such work may still be running for this long after its last
-   * activity.
+   * We cannot see the end of some work, such as an HTTP handler whose client has disconnected. This
+   * is how long after its last activity we assume that it is still running.
    */
   private get maxAgeMs(): number {
     const limitMs = REQUESTS_SHARE * this.node.drainTimeoutMs
@@ -132,10 +131,12 @@ export class Shutdown {
   }
 
   /**
-   * The shutdown phases wait for work whose end we cannot see, such as a handler whose client has
-   * disconnected, but only if its last activity was within this time. The effect is that such work
-   * gets as much time as a short request, counted from the signal or from its last activity,
-   * whichever is later. Waiting longer would use up the time that the application's hooks need.
+   * We cannot see the end of some work, such as a handler whose client has disconnected. The
+   * shutdown phases wait for such work until it has been inactive for this long.
+   *
+   * The work gets about as much time as a short request. That time starts at the signal, or at the
+   * work's last activity if that is later. Waiting longer would use up the time that the
+   * application's hooks need.
    */
   private get holdingAgeMs(): number {
     const { clock, drainTimeoutMs } = this.node
