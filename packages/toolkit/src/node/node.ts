@@ -37,8 +37,8 @@ export interface NodeOptions {
   readonly drainTimeoutMs?: number
   readonly leaseMs?: number | undefined
   /**
-   * True in a test run, where subscriptions keep the process alive only after another member has
-   * appeared.
+   * True in a test run. The process then looks for no peers, so subscriptions do not keep it alive
+   * until another member has appeared.
    */
   readonly isTest?: boolean | undefined
 }
@@ -47,8 +47,8 @@ export interface LinkOptions extends Pick<LinkNodeOptions, 'hosts' | 'security'>
   readonly port: number | undefined
   readonly advertisePort?: number | undefined
   /**
-   * The message channel of a gossip member that the caller has created itself. Passing the channel
-   * lets that member's `sendReliable` use the links.
+   * Set by a caller that has created its own `Memberlist`. With this channel, that instance's
+   * `sendReliable` can send over our links.
    */
   readonly messages?: Memberlist['internal']['messages']
 }
@@ -76,7 +76,7 @@ export class ClusterNode {
   readonly failures: Failures
   readonly minimum: number
   readonly drainTimeoutMs: number
-  /** The `leaseMs` option, or the default duration of a lease without a coordinator. */
+  /** The `leaseMs` option, or its default. Without a coordinator, a lease lasts this long. */
   readonly leaseMs: number
   /**
    * A random id that distinguishes this process from earlier or later processes with the same name.
@@ -214,8 +214,8 @@ export class ClusterNode {
   }
 
   /**
-   * Whether the member should answer a request promptly: it neither refuses our connections, nor
-   * has left a probe or a connection attempt unanswered for too long.
+   * Whether the member is likely to answer a request promptly. False if our connections to it keep
+   * failing, or if a probe or connection attempt is overdue.
    */
   canReach(name: string): boolean {
     return name === this.self.name || this.links?.canReach(name) === true
@@ -249,7 +249,7 @@ export class ClusterNode {
     this.links?.writeNow(names)
   }
 
-  /** Reports an error thrown by the application's code, without letting it crash the process. */
+  /** Reports an error from a callback or listener, without letting it crash the process. */
   failed(what: string, error: unknown, source?: Source, consequence = ''): void {
     this.failures.report(`${what} failed${consequence}`, error, source)
   }
@@ -285,9 +285,9 @@ export class ClusterNode {
     const isEnforced = security.verifyIncoming && security.verifyOutgoing
     this.allowsPlaintext = Boolean(security.keyring?.size) && !isEnforced
     this.state.start(name)
-    // Choose the gossip port from which the default link port is derived. Without `advertisePort`,
-    // peers are told the link port that we bind, so base it on the gossip port that they see.
-    // Otherwise base it on the gossip port that we have bound.
+    // The default link port is an offset from the gossip port, which may itself be mapped. Without
+    // `advertisePort`, peers dial the link port that we bind, so start from the public gossip port.
+    // With `advertisePort`, our link port is only local, so start from the local gossip port.
     const gossipPort = options.advertisePort === undefined ? port : this.membership.boundPort
     const opening = this.runtime.openLinks({
       name,

@@ -26,8 +26,9 @@ const FETCH = 'hearsay:map-catch-up'
 const FETCH_TIMEOUT_MS = 30_000
 const PATIENCE_MS = 2_000
 /**
- * If a member takes this much longer than the fastest member to confirm our map writes, we send it
- * a notice: a packet that tells it to fetch the writes. The notice is repeated at this interval.
+ * Once the first member has confirmed our map writes, the others get this much more time. Then we
+ * send each of them a notice, a packet that tells it to fetch the writes. We repeat the notice at
+ * this interval.
  */
 const NOTICE_MS = 100
 
@@ -43,8 +44,9 @@ export class SharedWrites {
   private barrier: WriteBarrier | undefined
   private readonly warnings = new WarningInterval()
   /**
-   * The members that are slow to confirm our map writes. The value is the deadline by which the
-   * member must acknowledge our request to fetch them. It is undefined once the member has done so.
+   * The members that are slow to confirm our map writes. We send each a notice that tells it to
+   * fetch them. The value is the deadline for acknowledging the notice, or undefined once it is
+   * acknowledged.
    */
   private readonly lagging = new Map<string, number | undefined>()
   /**
@@ -85,8 +87,8 @@ export class SharedWrites {
   }
 
   /**
-   * Resolves when we have fetched the map writes that other members have so far reported as missing
-   * here, or when that fetch has failed.
+   * Waits until we have fetched the map writes that peers have told us we are missing. Also
+   * resolves if the fetch fails.
    */
   async catchUp(): Promise<void> {
     const { node } = this
@@ -95,14 +97,14 @@ export class SharedWrites {
   }
 
   /**
-   * Resolves when every member has confirmed the writes made after `mark`, has acknowledged a
-   * notice that it is missing them, or has timed out.
+   * Waits until every member has the writes made after `mark`, or knows that it must fetch them.
+   * Gives up with a warning on a member that does not answer in time.
    */
   async passOn(mark: number): Promise<void> {
     const { capabilities, clock, membership } = this.node
     const receipts = [...(this.barrier?.wait(mark, PATIENCE_MS) ?? [])]
-    // Ask slow members to fetch the writes only after some other member has confirmed them. This
-    // process may exit before they fetch, and they can then get the writes from that member.
+    // This process may exit before a slow member fetches the writes. So send notices only once some
+    // other member has a copy, from which the slow member can fetch instead.
     const copies = receipts.filter(([name]) => capabilities.has(name, 'writeNotices'))
     const isCopied = anyHolds(
       copies.map(async ([name, receipt]) => (await receipt) && membership.get(name) !== undefined),
@@ -120,8 +122,8 @@ export class SharedWrites {
   }
 
   /**
-   * Repeatedly tells a member that is slow to confirm our writes that it must fetch them. Resolves
-   * with whether the member acknowledged one of these notices.
+   * Sends notices to a member that is slow to confirm our writes. A notice is a packet that tells
+   * the member to fetch them. Resolves with true if the member acknowledged one.
    */
   private async notify(name: string, receipt: Promise<boolean>, until: number): Promise<boolean> {
     const { lagging } = this
@@ -140,9 +142,9 @@ export class SharedWrites {
     })
     const isSettled = (): boolean => outcome !== undefined
     if (!lagging.has(name) && (await changed.until(isSettled, NOTICE_MS))) return false
-    // If the member has not acknowledged an earlier packet, keep the earlier deadline. An
-    // unreachable member then delays only the first lease releases, instead of every one. Each
-    // later release still sends one packet, in case the member is back.
+    // An unreachable member must not delay every release of a lease. So keep the old deadline if
+    // the member has not acknowledged our previous notice. After that deadline, each release sends
+    // just one notice, in case the member is back.
     const deadline = lagging.get(name) ?? until
     lagging.set(name, deadline)
     const id = instanceId + (++this.notices).toString(36)

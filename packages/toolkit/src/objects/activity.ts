@@ -9,8 +9,9 @@ export interface Watcher {
   readonly timeoutMs: number
   readonly stuckMs: number
   /**
-   * Called at each check once the oldest task has run for over half of `timeoutMs`, and whenever a
-   * call that this task made is answered. Called with undefined when that task ends.
+   * Reports the oldest task once it has run for over half of `timeoutMs`, so that the watcher can
+   * see what it is waiting for. Repeated at each check, and whenever one of the task's own calls is
+   * answered. Called with undefined when the task ends.
    */
   slow(task: Task | undefined): void
   /**

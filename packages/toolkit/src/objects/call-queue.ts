@@ -26,9 +26,9 @@ export interface Callee {
   /** Called when a call has ended. */
   used(): void
   /**
-   * Called while the object closes, if a running call may be waiting, through other objects, for a
-   * new call to this object. Callers should then send the calls that objects make to this instance,
-   * instead of waiting for the next one.
+   * Called when closing may be deadlocked: this object waits for another object, which may need to
+   * call it back. Other objects should then send their calls to this closing instance, instead of
+   * waiting for the next one.
    */
   finishing(): void
 }
@@ -40,7 +40,7 @@ interface DecodedCall {
   readonly bytes: number
 }
 
-/** A call that counts against the memory budget until it is dropped or its method has returned. */
+/** A call that counts against the memory budget until it is dropped or its method has finished. */
 interface AdmittedCall extends DecodedCall {
   readonly caller: Caller
 }
@@ -64,9 +64,9 @@ const TOO_LATE = failure(
 )
 
 /**
- * A closing object accepts no new calls, which could deadlock concurrent objects that call each
- * other. So once one of its running calls has waited this long for another object, it lets calls
- * from objects through.
+ * How long a closing object waits for another object before it suspects a deadlock. For example, A
+ * is closing and waits for B, while B needs to call A. After this pause, a concurrent A accepts
+ * calls from other objects again.
  */
 const FIRST_PAUSE_MS = 25
 const pauseMs = backoff(FIRST_PAUSE_MS, 400)
@@ -115,8 +115,8 @@ export class CallQueue implements Job {
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /**
-   * While this object closes, queues a call that an object has made. The call runs only if one of
-   * our running calls seems to be waiting for it (see `unblockLater`).
+   * Queues a call from an object while this object is closing. The call runs only if `unblockLater`
+   * suspects a deadlock.
    */
   private readonly respondWhileClosing: Responder<DecodedCall> = (request, caller) =>
     this.admit(request, caller)
@@ -253,8 +253,8 @@ export class CallQueue implements Job {
     this.finish(task, unanswered.bytes, answer)
     while (this.queue.size > 0 && this.mayStart && slices.hasTime) this.step()
     if (this.queue.size > 0 && this.mayStart) slices.schedule(this)
-    // Check the lease only now. The queued calls that we just started may have blocked the thread
-    // until after the lease ended.
+    // Check the lease after starting the queued calls, not before. They may have blocked the thread
+    // for so long that the lease has ended.
     unanswered.resolve(this.confirmed(answer))
   }
 

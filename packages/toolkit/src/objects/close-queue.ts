@@ -3,14 +3,12 @@ import type { Clock } from '../runtime/runtime.ts'
 
 const FIRST_LIMIT = 64
 const ROUND_MS = 250
-/**
- * The longest acceptable wait of a `close` function for a connection from the application's pool.
- */
+/** How long a `close` function may acceptably wait for a pooled database connection. */
 const QUEUED_MS = 1_000
 /**
- * If less than this fraction of the running `close` calls finishes within `ROUND_MS`, the
- * concurrency limit is doubled. Those calls are slow, hanging, or waiting for an object whose own
- * `close` is still queued, so holding back the others does not help.
+ * If less than this fraction of the running `close` calls finishes within `ROUND_MS`, we double the
+ * concurrency limit. Such calls may be slow, hanging, or waiting for a `close` that is still
+ * queued. Holding back the queued calls would help in none of these cases.
  */
 const STALLED = 1 / 10
 /**
@@ -19,9 +17,8 @@ const STALLED = 1 / 10
  */
 const DOCKER_GRACE_MS = 10_000
 /**
- * If the concurrency limit is removed because Docker is about to kill the process, that happens
- * this much earlier than the slowest `close` needs. The margin covers the wait for the next
- * adjustment of the limit, and the time to start thousands of `close` calls.
+ * A safety margin for removing the concurrency limit before Docker kills the process. We may need
+ * one more round to notice that time is short. Starting thousands of `close` calls takes time too.
  */
 const MARGIN_MS = 1_000
 
@@ -29,12 +26,12 @@ const MARGIN_MS = 1_000
  * Limits how many `close` functions of one object type run at once while the process leaves.
  * Thousands at once would time out in the queue of the application's connection pool.
  *
- * But a delayed `close` has less time before the deadline. So the limit is adjusted every
- * `ROUND_MS`, which is one round. It grows to the number of calls that finish within `QUEUED_MS`,
- * at most doubling per round, and it is removed halfway to the deadline.
+ * But a delayed `close` has less time before the deadline. So we measure the throughput in rounds
+ * of `ROUND_MS`, and raise the limit to as many calls as finish within `QUEUED_MS`. The limit at
+ * most doubles per round. Halfway to the deadline, we remove it.
  *
- * The calls may also be slow without competing for a pool. A limit does not help then, so it is
- * removed early enough for them to finish before Docker kills the process.
+ * A limit does not help calls that are slow without competing for a pool. For those, we remove it
+ * early enough that they can finish before Docker kills the process.
  */
 export class CloseQueue {
   private readonly clock: Clock
@@ -62,8 +59,8 @@ export class CloseQueue {
     this.clock = clock
     this.graceEndsAt = signalledAt + DOCKER_GRACE_MS
     this.liftAt = (clock.now() + deadline) / 2
-    // Use no limit if the deadline is this close. It would come before any call times out in a
-    // connection pool's queue.
+    // With so little time left, a limit is useless. The deadline would pass before a call could
+    // time out in a connection pool's queue.
     if (this.liftAt <= clock.now() + QUEUED_MS) this.limit = Number.POSITIVE_INFINITY
   }
 
@@ -101,8 +98,8 @@ export class CloseQueue {
    * be clearly slower than the fastest so far.
    */
   private get areIndependent(): boolean {
-    // It is too early to tell until some `close` has taken `QUEUED_MS`, because a pool's queue may
-    // still be building up.
+    // A connection pool's queue takes time to build up. Until some `close` has taken `QUEUED_MS`,
+    // we cannot rule out such a queue.
     if (this.longestMs < QUEUED_MS) return false
     return this.shortestInRoundMs < this.shortestMs + QUEUED_MS / 2
   }
@@ -144,10 +141,10 @@ export class CloseQueue {
     // calls are waiting for may have arrived but not been read yet.
     await nextTurn(clock)
     const ended = before.filter((key) => !running.has(key)).length / before.length
-    // `rounds` is above 1 if a blocked event loop made this round longer than planned. We cannot
-    // tell whether the `close` calls made progress in the extra time. To be careful about raising
-    // the limit, `growth` assumes that they did, and the `STALLED` test assumes that they were held
-    // up.
+    // A blocked event loop can stretch a round, which makes `rounds` greater than 1. We cannot tell
+    // whether the `close` calls made progress during the block. So each test below makes the
+    // assumption that keeps the limit lower. `growth` assumes that they kept running, and the
+    // `STALLED` test assumes that they were paused.
     const rounds = (clock.now() - begunAt) / ROUND_MS
     const growth = (ended / rounds) * (QUEUED_MS / ROUND_MS)
     const isLifted = clock.now() >= liftAt || (this.isGraceEnding && this.areIndependent)

@@ -25,8 +25,8 @@ import {
  */
 const CALLERS_MS = 5_000
 /**
- * When a shutdown closes a concurrent object, the object waits for its running calls for this
- * fraction of the time until the deadline. The rest is left for its `close` function.
+ * During a shutdown, the running calls of a concurrent object get this fraction of the remaining
+ * time. The rest is left for its `close` function.
  */
 const CALLS_SHARE = 0.8
 const cutTime = (from: number, deadline: number): number => from + CALLS_SHARE * (deadline - from)
@@ -122,10 +122,10 @@ export class ObjectHost implements Feature {
     const cutAt = cutTime(this.node.clock.now(), deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
-    // The last process to leave still opens objects for calls that other objects make. While a
-    // method runs without async tracking, any call might be such a call. Stop assuming that at
-    // `cutAt`, or one hanging method would let the process keep opening objects until it has to
-    // drop them.
+    // The last process to leave still opens objects, but only for calls that other objects make.
+    // While a method runs without async tracking, we have to guess that every call comes from it.
+    // Stop guessing at `cutAt`. Otherwise one hanging method would keep us opening objects until
+    // the deadline, when they are dropped.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
     this.withdraw([...this.definitions.keys()], cutAt, deadline)
     return this.untilEmpty(deadline)

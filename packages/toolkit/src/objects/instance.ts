@@ -190,7 +190,7 @@ export class Instance {
     detached(() => this.controller?.abort())
   }
 
-  /** Drops the object and releases its lease, although work is still running. */
+  /** Drops the object and releases its lease, even if work is still running. */
   abandon(why: string): void {
     this.remove()
     this.holding?.lose(why)

@@ -215,8 +215,8 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
     const instance = this.all.host.instances.get(key)
     if (instance?.handler !== entry.handler) return undefined
     const unpin = instance.pin()
-    // Register the dispose function for finalization instead of the location, because a caller may
-    // keep only the function.
+    // Watch for `dispose` to be garbage-collected, rather than the location. A caller may keep only
+    // that function.
     const dispose = (): void => {
       if (dropped.unregister(dispose)) unpin()
     }

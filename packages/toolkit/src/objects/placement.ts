@@ -10,10 +10,7 @@ export interface ObjectId {
   readonly name: string
   readonly id: string
   readonly key: string
-  /**
-   * `DEFINES` followed by `name`. Every process that can host this type announces a handler with
-   * this name.
-   */
+  /** The handler name that a process announces if it can host this type: `DEFINES + name`. */
   readonly defines: string
 }
 
@@ -22,8 +19,8 @@ export class Attempts {
   /** Why the object is not open yet. Undefined if no reachable process defines its type. */
   problem: string | undefined
   /**
-   * The processes that could not open the object, each with whether it was full. Other processes
-   * are tried first.
+   * The processes that could not open the object. The value is true if the process was full. Other
+   * processes are tried first.
    */
   readonly refusals = new Map<string, boolean>()
   /**
@@ -98,8 +95,8 @@ export class Placement {
 
   /**
    * Makes one attempt to get the object opened. Resolves with true if the next attempt should
-   * follow without a pause.
-   * @throws HearsayError ERR_HANDLER, ERR_OVERLOAD, with which the waiting calls fail
+   * follow without a pause. If this throws, the waiting calls fail with that error.
+   * @throws HearsayError ERR_HANDLER, ERR_OVERLOAD
    */
   async open(object: ObjectId, attempts: Attempts): Promise<boolean> {
     const hosts = this.isLast(object) ? [this.node.self.name] : this.hostsOf(object)
@@ -186,9 +183,8 @@ export class Placement {
         throw new HearsayError('ERR_HANDLER', text, cause, false)
       }
       const isListed = this.directory.entriesOf(key).some((entry) => entry.member === member)
-      // The request timed out, but the process lists the object, so `open` is probably still
-      // running. Ask again without a pause: if `open` threw while no request was waiting, we would
-      // not get its error.
+      // The process lists the object, so `open` is probably just slow. Ask again at once. If `open`
+      // threw during a pause between our requests, we would miss its error.
       if (code === 'ERR_TIMEOUT' && isListed) return true
       result = { outcome: 'unable', problem: `${member} does not answer.` }
     }

@@ -45,8 +45,8 @@ export const WANTED = 'hearsay:object-wanted'
  */
 export const DEFINES = 'hearsay:objects:'
 /**
- * The prefix of an object's member state entry, followed by its key. The value is the name of its
- * handler, or `OPENING`.
+ * A process lists each of its objects in its member state, under this prefix plus the object's key.
+ * The value is the name of the object's handler, or `OPENING`.
  */
 export const OBJECT = 'object:'
 export const OPENING = ''
@@ -59,8 +59,8 @@ export const FINISHING = ':finishing'
 export const objectLimits = {
   objects: 10_000,
   /**
-   * The maximum number of pending calls from one process to one object. They must leave room on the
-   * link for other requests.
+   * The maximum number of pending calls from one process to one object. The limit leaves room on
+   * the link for other requests.
    */
   calls: 10_000,
   /** The maximum number of objects that one process can be locating or waiting to have opened. */
@@ -106,9 +106,9 @@ export type CallRequest = readonly [
 ]
 
 /**
- * Travels with every call that a concurrent object's `close` function causes, directly or through
- * other objects. It names that object and a handler through which those calls can still reach it
- * until `close` ends.
+ * The return address of a closing concurrent object. Suppose that A's `close` calls B, and B calls
+ * A back. The origin travels with each call in that chain. It names a handler at which A stays
+ * reachable until its `close` ends.
  */
 export type Origin = readonly [key: string, member: string, handler: string]
 

@@ -7,10 +7,10 @@ import type { ClusterNode } from '../node.ts'
 const RECENT_MS = 600_000
 
 /**
- * Lets a leaving process that knows no other process look for one that can take over its state.
- * Such a process may exist: one that has restarted at a seed address knows no members until a
- * member contacts it again. The search is skipped unless a member has left or failed within
- * `RECENT_MS`.
+ * Searches for a successor when a leaving process knows no other process that could take its state.
+ *
+ * For example, a seed has just restarted. It knows no members until one contacts it, so neither
+ * process lists the other. The search runs only if a member has left or failed within `RECENT_MS`.
  */
 export class SuccessorSearch implements Feature {
   private readonly node: ClusterNode
@@ -28,9 +28,8 @@ export class SuccessorSearch implements Feature {
     if (clock.now() >= this.departedAt + RECENT_MS) return
     if (this.successors.length === 0) {
       let isOver = false
-      // Besides the search of known addresses, join the configured addresses, because only that
-      // join also tries the ports after a host's default port. A process that PM2 has restarted
-      // listens on one of those ports.
+      // A process that PM2 has restarted listens on one of the ports after the default port.
+      // `join('search')` does not try those ports, so also join the configured addresses.
       const round = within(clock, SEARCH_MS, membership.join(this.joinAddresses))
       void Promise.all([round, membership.join('search')]).then(() => (isOver = true))
       await leaving.until(() => isOver || this.successors.length > 0, deadline)

@@ -39,8 +39,8 @@ export class Lag {
   }
 
   /**
-   * Whether the thread was just blocked for longer than `STUCK_MS`. If gossip runs on a worker
-   * thread, that thread has then told the peers that this process is stuck.
+   * Whether this thread was just blocked for longer than `STUCK_MS`. During such a block, the
+   * gossip worker thread (if there is one) tells the peers that this process is stuck.
    */
   get isStuck(): boolean {
     return this.ms > STUCK_MS

@@ -14,8 +14,8 @@ const TOTAL = 1 / 2
  */
 const GUARANTEED = 1 / 64
 /**
- * The fraction at which memory pressure is reported. It applies to each share of the memory budget
- * as a whole, and to the allowance of each single topic, handler or the like within a share.
+ * We report memory pressure when a share of the memory budget is this full. We also report it when
+ * a single topic or handler has used this fraction of its own limit.
  */
 const PRESSURE = 0.8
 /**
@@ -29,7 +29,7 @@ const PRESSURE_MS = 5_000
  * fractions add up to more than `TOTAL`, because few applications fill several shares at once.
  */
 export const memoryShares = {
-  /** Calls of this process that wait for their result. */
+  /** Calls of this process that wait for their result, and the chunks that stream readers hold. */
   calls: 1 / 8,
   /** Requests that wait for a handler of this process, or are being handled. */
   requests: 1 / 8,
@@ -71,7 +71,7 @@ export interface ShareStats {
 /** Statistics on hearsay's memory use in this process. */
 export interface MemoryStats {
   readonly bytes: number
-  /** Half of the heap limit. */
+  /** The most memory that hearsay may use in total, which is half of the heap limit. */
   readonly maxBytes: number
   readonly shares: Readonly<Record<ShareName, ShareStats>>
 }
@@ -95,17 +95,18 @@ export class Share {
   bytes = 0
   refused = 0
   /**
-   * True once `admit` was called, which limits each single topic, handler or the like within this
-   * share.
+   * True if this share also limits each of its users, such as topics or handlers (see `admit`).
+   * Warnings then mention that limit.
    */
   hasNames = false
   private readonly pool: Pool
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
   /**
-   * Set when one user of this share, such as a topic, comes close to the allowance that `admit`
-   * gives it. It records the bytes of all other users, so that `isUnderPressure` can estimate that
-   * user's size later. It is cleared when the estimate is no longer close to the allowance.
+   * Lets `isUnderPressure` keep watching a topic or handler that is close to its own limit. When
+   * `admit` sees such a user, it stores here how many bytes all other users hold. The rest of the
+   * share's bytes then count as that user's. Cleared once that rest is no longer close to the
+   * limit.
    */
   private othersBytes: number | undefined
 
@@ -143,10 +144,11 @@ export class Share {
   }
 
   /**
-   * Reserves bytes for one user of this share, such as a topic or handler, which already uses
-   * `heldBytes`. The reservation is refused if `heldBytes` is at least as large as the memory that
-   * is still free. The size of the reservation plays no part. A single user thus gets about half of
-   * the share, and one that needs little memory still finds room beside many busy ones.
+   * Reserves bytes for one user of this share, such as a topic or handler, without letting it
+   * starve the others. A user may grow only while it holds less than is still free, whatever the
+   * size of the reservation. A single busy user therefore stops at about half of the share. A small
+   * user still finds room beside many busy ones.
+   * @param heldBytes the memory that this user already holds
    */
   admit(bytes: number, heldBytes: number): boolean {
     const { room } = this

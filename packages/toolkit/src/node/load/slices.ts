@@ -10,9 +10,8 @@ const SLICE_MS = 10
  */
 const LONGEST_SLICE_MS = 2_500
 /**
- * If callbacks have run for longer than this without a break, we check whether leases need
- * renewing. A shorter time needs no check: a lease lasts long enough to cover it, on top of the
- * time for which its holder may block the event loop.
+ * After callbacks have run this long without a break, we check whether leases need renewing. Leases
+ * have enough slack to survive a shorter run, even if the application then blocks the event loop.
  */
 const LONG_RUN_MS = 100
 /**
@@ -34,8 +33,8 @@ export interface Job {
 export interface Limit {
   /**
    * Returns how much longer callbacks may run.
-   * @param turnMs how long the event loop has been busy: the application's other work in this turn
-   * or the previous one, whichever took longer, plus this turn's callbacks
+   * @param turnMs the estimated length of this turn of the event loop so far, including the
+   * application's other work
    */
   spareMs(turnMs: number): number
   /**
@@ -51,11 +50,13 @@ export interface Limit {
  * `Job`), which are served round-robin. Timers and hearsay's own messages run between slices, so
  * leases are renewed however much work is waiting.
  *
- * A slice may last as long as the application's other work took since the previous slice, within
- * the bounds of `SLICE_MS`, `LONGEST_SLICE_MS` and `limit`. A **run** is the time from the start of
- * a callback until the promise callbacks that it triggered have finished. Runs use up the slice.
- * All other time is attributed to the application's other work. That time is measured only while
- * one of our deferred tasks is pending, because the event loop cannot be idle then.
+ * Callbacks get as much time as the application's other work. If that work has taken 100 ms since
+ * the previous slice, the next slice may take 100 ms too. `SLICE_MS` is the minimum, and
+ * `LONGEST_SLICE_MS` and `limit` set the maximum.
+ *
+ * A **run** consists of callbacks and the promise continuations that they trigger. Only runs use up
+ * the slice, and all other time counts as other work. Idle time must not count, so we measure only
+ * while a deferred task of ours keeps the event loop awake.
  */
 export class Slices {
   limit: Limit | undefined
@@ -112,9 +113,9 @@ export class Slices {
   }
 
   /**
-   * Called when a late timer shows that the thread was blocked. If we were not measuring this turn
-   * of the event loop, the block is attributed to the application's other work, which lets the next
-   * callbacks run for longer.
+   * Called when a late timer shows that the thread was blocked. Our callbacks run only in turns
+   * that we measure, so a block at any other time was the application's other work. The next slice
+   * may then be as long as that block.
    */
   blocked(durationMs: number): void {
     if (this.turn !== 'idle') return
@@ -123,8 +124,9 @@ export class Slices {
   }
 
   /**
-   * Counts one callback towards `BATCH`. Call it for a callback that has returned or resolved a
-   * promise, since more of its work will run in a microtask.
+   * Call this when a callback has returned or resolved a promise. More of its work will run in a
+   * microtask, where we cannot stop it. We therefore start at most `BATCH` such callbacks at a
+   * time.
    */
   countAsync(): void {
     this.unsettled++
@@ -169,8 +171,8 @@ export class Slices {
 
   private readonly endTurn = (): void => {
     this.turn = 'ending'
-    // Callbacks or their promises may still be running, because some runtimes run the next deferred
-    // task before the microtasks of the previous one. In that case `endRun` closes the turn.
+    // Some runtimes start this deferred task before the microtasks of the previous task have run. A
+    // run of callbacks may therefore still be in progress. If so, `endRun` will close the turn.
     if (this.runEndsAt !== undefined) return
     if (this.jobs.size > 0 && this.beginRun()) this.runBatch()
     else this.closeTurn()
@@ -179,9 +181,9 @@ export class Slices {
   private closeTurn(): void {
     this.countApplication()
     const { applicationMs, carriedMs, usedMs } = this
-    // If this turn was slow, measure the next turn too. A timer that our callbacks have delayed
-    // will call `blocked`, which would otherwise attribute the delay to the application's other
-    // work.
+    // After a slow turn, keep measuring for one more turn. Slow callbacks make the lag timer fire
+    // late, and it then calls `blocked`. If we had stopped measuring, `blocked` would mistake our
+    // own delay for the application's other work.
     if (this.jobs.size === 0 && applicationMs + usedMs <= SLICE_MS) this.turn = 'idle'
     else this.openTurn(Math.max(0, Math.min(applicationMs, carriedMs + applicationMs - usedMs)))
   }

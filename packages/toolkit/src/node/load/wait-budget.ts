@@ -58,9 +58,9 @@ export class WaitBudget {
   begin(name: string, dataBytes = 0): Wait | undefined {
     const account = this.accountOf(name)
     const bytes = CALL_BYTES + dataBytes
-    // `admit` refuses once its second argument reaches the free memory. Passing at least a third of
-    // our total therefore limits the whole feature to three quarters of the memory for calls, even
-    // if each call uses a new name.
+    // Even if each call uses a new name, this feature may take only three quarters of the memory
+    // for calls. `admit` compares its second argument with the free memory, so a third of our total
+    // allows three parts used to one part free.
     if (!this.share.admit(bytes, Math.max(account.bytes, this.bytes / 3))) return undefined
     this.bytes += bytes
     account.calls++
@@ -103,10 +103,7 @@ export class Wait {
     this.bytes = bytes
   }
 
-  /**
-   * The number of pending calls for the same name (such as a handler) as this call, including this
-   * call.
-   */
+  /** How many calls are pending for this call's name (such as a handler), including this one. */
   get callsOfName(): number {
     return this.account.calls
   }

@@ -25,13 +25,13 @@ const CAPABILITIES = {
   /** The member runs singletons under a lease, and fetches claims from its peers. */
   leases: { entry: 'lease-store' },
   /**
-   * The member answers the request in which a leaving process, after sending it the maps, asks
-   * whether it is leaving too.
+   * The member answers when asked whether it is leaving too. A leaving process asks this after it
+   * has handed over its maps.
    */
   mapStays: { entry: 'lease-store' },
   /**
-   * The member accepts rate-limit requests in binary batches. It also announces its progress in
-   * moving counters to the processes that own their keys.
+   * The member accepts rate-limit requests in binary batches. When keys change owners, it also
+   * announces how far it has got with handing over their counters.
    */
   limiterBatches: { entry: 'limiter' },
 
@@ -39,15 +39,15 @@ const CAPABILITIES = {
   /** The member takes part in the leader-based lease protocol. */
   epochs: { entry: 'lease-epochs' },
   /**
-   * The member asks peers whether they have finished moving rate-limit counters to the processes
-   * that own their keys, and answers such requests.
+   * When keys change owners, the member asks its peers whether they have handed over their
+   * rate-limit counters. It also answers that question.
    */
   limiterAsks: { entry: 'limiter-asks' },
 
   // Since 0.4.
-  /** The equivalent of `limiterBatches` for NestJS's throttler. */
+  /** Like `limiterBatches` (binary batches of requests), but for NestJS's throttler. */
   throttlingBatches: { entry: 'throttling' },
-  /** The equivalent of `limiterAsks` for NestJS's throttler. */
+  /** Like `limiterAsks` (asking whether counters were handed over), but for NestJS's throttler. */
   throttlingAsks: { entry: 'throttling-asks' },
   /**
    * The member makes a test claim on request, which shows whether two processes use the same lease
@@ -57,18 +57,18 @@ const CAPABILITIES = {
 
   // Since 0.5.
   /**
-   * The member acknowledges a packet that reports map writes which it is missing, and sends its
-   * maps on request. See `SharedWrites`.
+   * The member acknowledges write notices, and sends its maps on request. A write notice is a
+   * packet that says "you are missing some of my map writes". See `SharedWrites`.
    */
   writeNotices: { entry: 'write-notices' },
 
   // Since 0.6.
   /**
-   * The member remembers the rate-limit counts of keys that other processes own, and exchanges them
-   * with its peers.
+   * The member remembers rate-limit counts even for keys that other processes own. It exchanges
+   * these counts with its peers.
    */
   limiterRemembers: { entry: 'remembers-limiter' },
-  /** The equivalent of `limiterRemembers` for NestJS's throttler. */
+  /** Like `limiterRemembers` (keeping counts for others' keys), but for NestJS's throttler. */
   throttlingRemembers: { entry: 'remembers-throttling' },
 
   // Since 0.7.

@@ -21,10 +21,12 @@ interface Parts {
 }
 
 /**
- * Decides when the leases of a process that has said goodbye can be freed. The process's `exit`
- * listeners and worker threads still run after the goodbye. So if it had unfinished work under a
- * lease, we wait until one second after it has really exited. We detect the exit when its link
- * closes or, without a link, when its gossip port refuses connections.
+ * Decides when the leases of a process that has said goodbye can be freed.
+ *
+ * A goodbye does not prove that all work has stopped, because `exit` listeners and worker threads
+ * keep running. If the process had unfinished work under a lease, we wait for its real exit, and
+ * then one more second. We detect the exit when its link closes. Without a link, we wait until its
+ * gossip port refuses connections.
  */
 export class Exits {
   /**
@@ -96,10 +98,9 @@ export class Exits {
   }
 
   /**
-   * Handles a goodbye which says that the process has no unfinished work. It is ignored if the
-   * process has told us on its link that it does have some, and we are waiting for that link to
-   * close. Such a goodbye may have been forwarded by a peer on release 0.5, which does not wait for
-   * the exit.
+   * Handles a goodbye that reports no unfinished work. A peer on release 0.5 may forward such a
+   * goodbye too early, because it does not wait for the exit. So ignore it if the process itself
+   * has reported unfinished work on its link.
    */
   private bye(name: string, instanceId: string): void {
     if (this.watches.get(instanceId) !== 'link') this.ended.emit(name, instanceId, false)

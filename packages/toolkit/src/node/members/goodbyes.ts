@@ -1,18 +1,21 @@
 import { Emitter } from '../../common/emitter.ts'
 
 /**
- * A graceful leave is confirmed by two messages: gossip's leave message and the process's own
- * `bye`. This is the maximum number of processes for which only one of the two has arrived. Beyond
- * it the oldest is forgotten, and its departure is treated as a failure.
+ * The maximum number of half-confirmed leaves that we remember. A graceful leave takes two
+ * messages: gossip's leave message and the process's own `bye`. Above this limit we forget the
+ * oldest leave, which then counts as a failure.
  */
 const MAX_UNMATCHED = 1_000
 
 /**
- * Distinguishes a process that has certainly stopped from one that only gossip reports as having
- * left. Gossip's leave message has no instance id. An old leave message can therefore be applied to
- * a new, running process with the same name, if that process's clock is behind. The process's own
- * `bye` message, sent on a link or by packet, does have the id. It may arrive before or after the
- * gossip, and more than once.
+ * Confirms that a process has really stopped when gossip reports that it left.
+ *
+ * Gossip alone can be wrong, because its leave message has no instance id. Suppose that A leaves,
+ * and restarts under the same name with a clock that is behind. The old leave message then seems
+ * newer than the new A, and removes it.
+ *
+ * The process's own `bye` message, sent on a link or by packet, does have the id. It may arrive
+ * before or after the gossip, and more than once.
  */
 export class Goodbyes {
   /**

@@ -186,8 +186,8 @@ export class MemberState {
   }
 
   /**
-   * Returns one page of our own state. An entry that is added after the first page was requested
-   * may be missing from the later pages. The requester receives it as a published change.
+   * Returns one page of our own state. Later pages may omit entries that we added after the first
+   * page. That is harmless, because we also publish those entries as changes.
    */
   listing(after = ''): Listing {
     this.flush()

@@ -89,9 +89,9 @@ export class Membership {
   private readonly returning = new Map<string, PlainMember>()
   private readonly gone = new Set<string>()
   /**
-   * Members that gossip has reported as failed early, before normal failure detection has finished,
-   * but that we still list because their link is open. A crash would close the link too, so the
-   * likely cause is a failed proxy in front of the gossip port.
+   * Members that we still list although gossip has reported an early, unconfirmed failure. Their
+   * link is still open, and a crash would have closed it. More likely, a proxy in front of their
+   * gossip port has failed.
    */
   private readonly postponed = new Set<string>()
   private readonly hasLink: (name: string) => boolean

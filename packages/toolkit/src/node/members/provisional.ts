@@ -84,8 +84,8 @@ export class ProvisionalFailures {
   }
 
   /**
-   * The members that were reported as failed, without confirmation so far, and that were not
-   * leaving at the time. If they come back, they can take over from a leaving process.
+   * The members whose failure is still unconfirmed, except those that were leaving anyway. If they
+   * come back, they can take over from a leaving process.
    */
   get staying(): string[] {
     return [...this.byName].flatMap(([name, { wasLeaving }]) => (wasLeaving ? [] : name))

@@ -13,9 +13,9 @@ const INTERVAL_MS = 500
 const WITNESSES = 3
 
 /**
- * Handles members that are alive according to gossip, but that we cannot reach by link. We ask
- * other members for each such member's rank (its position in the order of joining) and whether it
- * is leaving, so that all processes still agree on which processes are the oldest.
+ * Keeps all processes in agreement about which of them are the oldest, even when some links are
+ * down. Suppose that gossip lists B as alive, but we cannot reach B by link. We then ask other
+ * members for B's position in the order of joining, and whether B is leaving.
  */
 export class Reachability implements Feature {
   private readonly node: ClusterNode

@@ -12,8 +12,9 @@ import { ownerOf, ownersOf } from './rendezvous.ts'
 const RANK = 'ready'
 const LEAVING = 'ends'
 /**
- * The id of a member state entry. A process sets it from the time it has joined until it has ruled
- * out that a short network outage hides older processes from it.
+ * The id of a member state entry that means "I have joined, but I may not know all older
+ * processes". A short network outage could be hiding them. The process removes the entry once it
+ * has ruled that out.
  */
 export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'
@@ -92,8 +93,8 @@ export class View {
   }
 
   /**
-   * The members that are alive according to gossip, but whose status we have received neither from
-   * them nor from another member. Members whose main thread is blocked are left out.
+   * The live members whose status (rank, and whether they are leaving) we do not know yet. Neither
+   * they nor another member has reported it. Members whose main thread is blocked are left out.
    */
   get unknown(): readonly string[] {
     return this.snapshot.unknown
@@ -128,10 +129,10 @@ export class View {
   }
 
   /**
-   * Returns the processes that may own keys, optionally only those with the given handler.
-   * Processes whose main thread is blocked are excluded. So is this process right after a long
-   * block, because its peers have taken over its keys, and so are leaving processes. These last two
-   * rules are dropped if they would leave no process.
+   * Returns the processes that may own keys, optionally only those with the given handler. Peers
+   * whose main thread is blocked never qualify. Leaving processes qualify only as a last resort.
+   * The same goes for this process right after a long block, because its peers have taken over its
+   * keys.
    */
   candidates(handler?: string): readonly string[] {
     const { lag, membership, state } = this.node

@@ -45,8 +45,8 @@ const inboxLimits = {
    */
   freedPart: 1 / 8,
   /**
-   * The maximum number of bytes that we aim to drop when the queue overflows. It limits how long
-   * trimming the queue blocks the event loop.
+   * An overflow aims to free at most this many bytes, so that trimming the queue does not block the
+   * event loop for long.
    */
   freedBytes: 16 * 1024 * 1024,
   /** A message that has waited this long causes a warning, at most once a minute. */
@@ -93,8 +93,7 @@ export class Inbox implements Job {
   /** The queued entries whose `done` callback has not been called yet. */
   private readonly awaited = new Queue<Entry>()
   /**
-   * Callbacks that resume the `for await` loops that have a message and are waiting for the next
-   * time slice.
+   * Each callback resumes a `for await` loop that has a message, but ran out of time in its slice.
    */
   private readonly loops = new Queue<() => void>()
   private readonly backlogs = new Set<Receiver>()
@@ -129,7 +128,7 @@ export class Inbox implements Job {
     else this.enqueue(entry)
   }
 
-  /** Resolves when the next time slice begins, ahead of any queued message. */
+  /** Resolves in the next time slice, before any queued message is delivered. */
   nextSlice(): Promise<void> {
     this.host.slices.schedule(this)
     return new Promise((resolve) => this.loops.push(resolve))
@@ -149,8 +148,8 @@ export class Inbox implements Job {
   }
 
   /**
-   * Resumes waiting loops, or delivers messages from the first entry. Returns whether more work is
-   * waiting.
+   * Resumes the `for await` loops that wait for a time slice. If none is waiting, delivers the
+   * oldest queued messages. Returns whether more work remains.
    */
   step(): boolean {
     const { entries, loops } = this
@@ -183,9 +182,8 @@ export class Inbox implements Job {
     if (typeof content !== 'string') entry.values ??= decodeValues(content)
     const { values } = entry
     if (values === undefined) {
-      // The entry is a gap, or a batch that could not be decoded. Such a batch had valid sequence
-      // numbers, so later messages are not affected, and it is enough to report a gap for its own
-      // messages.
+      // The entry is a gap, or a batch that could not be decoded. An undecodable batch does not
+      // affect the publisher's later messages, so reporting one gap is enough.
       receiver.subscription.gap(from, typeof content === 'string' ? content : 'missed')
       return true
     }
@@ -200,9 +198,9 @@ export class Inbox implements Job {
     const { share, clock, slices } = this.host
     keep(entry, clock.now())
     entry.callbacksMsBefore = slices.callbacksMs
-    // `admit` refuses once its second argument reaches the free memory. So one topic may use half
-    // of the memory for messages, and all topics together three quarters. The rest is for `for
-    // await` loops and map changes.
+    // One topic may use half of the memory for messages, and all topics together three quarters.
+    // The rest is for `for await` loops and map changes. `admit` compares its second argument with
+    // the free memory, so a third of our total allows three parts used to one part free.
     const fits = share.admit(entry.bytes, Math.max(entry.receiver.backlogBytes, this.bytes / 3))
     if (!fits) share.add(entry.bytes)
     this.entries.push(entry)
@@ -253,8 +251,8 @@ export class Inbox implements Job {
   }
 
   /**
-   * Calls `done` for entries that have been queued for `holdUpMs`. Our own `publish` calls wait for
-   * `done`, and a slow local listener should not delay them for longer than a slow peer could.
+   * Stops `publish` from waiting any longer for local listeners once a message has been queued for
+   * `holdUpMs`. A slow local listener should not delay `publish` for longer than a slow peer can.
    */
   private endWaits(now: number): void {
     const { awaited } = this
@@ -347,8 +345,8 @@ function keep(entry: Entry, now: number): void {
   if (typeof entry.content === 'string') return
   const { form, count, data } = entry.content
   entry.bytes += data.length + (entry.headers?.length ?? 0)
-  // Decode byte arrays now, since decoding copies them anyway. Other values stay encoded, which
-  // takes less memory.
+  // Decoding a byte array just copies it, and we need a copy anyway, so decode it now. Other values
+  // stay encoded, which takes less memory.
   if (form === BYTES) entry.values ??= decodeValues(entry.content)
   if (entry.values !== undefined) entry.bytes += count * BUFFER_BYTES
   entry.content = entry.values === undefined ? { form, count, data: Buffer.from(data) } : 'missed'

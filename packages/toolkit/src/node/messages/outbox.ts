@@ -114,9 +114,9 @@ export class Outbox {
     // three bytes.
     else if (piece.text.length * 3 > limit) checkSize(Buffer.byteLength(piece.text), limit)
     if (!self || !fillsRun(piece)) return this.append(topic, piece, self, headers)
-    // A large byte array is not copied into the batch, which is safe for the links because they
-    // copy it immediately. Local subscribers read it only at the end of the turn, when the
-    // application may have changed it. So copy it if there are any.
+    // A batch refers to a large byte array without copying it. The links copy it immediately, but
+    // local subscribers read it only at the end of the turn. The application may have changed it by
+    // then, so make a copy for them.
     const hasLocalSubscriber = this.host.isSubscribed(topic)
     return this.append(
       topic,
@@ -159,9 +159,9 @@ export class Outbox {
   }
 
   private collect(): void {
-    // Send the first collected messages in a microtask, instead of at the end of the turn. A TLS
-    // socket performs only one write per turn, and this way the messages that the currently running
-    // code publishes can still be part of that write.
+    // A TLS socket performs only one write per turn. Send the first collected messages in a
+    // microtask, so that they can still be part of that write. The end of the turn would be too
+    // late.
     if (!this.hasCollected) void Promise.resolve().then(this.sendCollected)
     this.hasCollected = true
   }

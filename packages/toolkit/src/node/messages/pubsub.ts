@@ -31,8 +31,8 @@ export class PubSub {
   /** Called before messages are sent, so that earlier map writes can be sent first. */
   beforeSend: (() => void) | undefined
   /**
-   * A callback that sends presence changes which would otherwise wait for the end of the turn. It
-   * is called once, before the next message, request or response is sent, and then cleared.
+   * Sends the presence changes that are waiting for the end of the turn. We call it before the next
+   * message, request or response, so that the changes arrive first. It is cleared after one call.
    */
   pendingChanges: (() => void) | undefined
   readonly unknownSubscribers: UnknownSubscribers
@@ -132,8 +132,8 @@ export class PubSub {
   }
 
   /**
-   * Resolves when the next time slice begins. A `for await` loop calls it when the current slice is
-   * used up. The application's topics get no further messages until the loop has resumed.
+   * Lets a `for await` loop that has used up its time slice wait for the next one. Until the loop
+   * resumes, no more messages are delivered on the application's topics.
    */
   nextSlice(): Promise<void> {
     return this.inbox.nextSlice()

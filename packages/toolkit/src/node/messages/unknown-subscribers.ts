@@ -6,11 +6,12 @@ import type { Clock } from '../../runtime/runtime.ts'
 import { listNames } from '../health.ts'
 
 /**
- * Tracks the processes that we found while joining, and whose lists of subscriptions have not
- * arrived yet. Such a process may have subscribed to a topic long ago, and then still receives the
- * messages that we publish in the meantime. `publish` waits only one second for the lists. After
- * that it counts these processes as receivers, instead of wrongly reporting that the topic has
- * none.
+ * Keeps `publish` from wrongly reporting that a topic has no receivers just after this process has
+ * joined.
+ *
+ * A peer may have subscribed long ago, while its list of subscriptions has not reached us yet. It
+ * will still receive what we publish in the meantime. `publish` waits only one second for the list,
+ * and then counts the peer as a receiver.
  */
 export class UnknownSubscribers {
   private readonly names = new Set<string>()

@@ -22,7 +22,10 @@ export interface AskOptions {
  */
 export interface Route {
   pick(): string | undefined
-  /** Whether `pick` may fail only because this process has not met all its peers yet. */
+  /**
+   * True while this process is still joining. If `pick` finds no member then, a peer that we have
+   * not met yet may still have the handler.
+   */
   isIncomplete?(): boolean
   /** The key that the member must own. */
   readonly key: string | undefined
@@ -32,8 +35,8 @@ export interface CallHost {
   readonly clock: Clock
   readonly waits: Pick<WaitBudget, 'endings'>
   /**
-   * Sends the request. Returns a function that cancels it, and that returns true if it had not been
-   * sent yet.
+   * Sends the request, and returns a cancel function. Cancelling returns true if the request had
+   * not been sent yet.
    */
   dispatch(member: string, request: OutgoingRequest): () => boolean
 }

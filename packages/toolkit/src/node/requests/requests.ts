@@ -59,9 +59,9 @@ const NOT_OWNER = { ...NO_HANDLER, outcome: 'not-owner' } as const
  */
 const OWN_HEADROOM = 3
 /**
- * If a handler has at most `QUIET_CALLS` pending calls, requests to it may exceed the per-peer
- * limits on requests in flight by this factor. A flood of requests to another handler then cannot
- * starve them.
+ * Keeps a flood of requests to one handler from starving the others. A handler is quiet if at most
+ * `QUIET_CALLS` of our calls to it are pending. Requests to a quiet handler may exceed the per-peer
+ * limits by this factor.
  */
 const QUIET_HEADROOM = 1.5
 const QUIET_CALLS = 256
@@ -215,8 +215,8 @@ export class Requests {
   }
 
   /**
-   * Sends a request. Returns a function that cancels it, and that returns true if it had not been
-   * sent yet.
+   * Sends a request, and returns a cancel function. Cancelling returns true if the request had not
+   * been sent yet.
    */
   dispatch(member: string, request: OutgoingRequest): () => boolean {
     if (member === this.host.self()) return this.dispatchLocally(member, request)
@@ -335,8 +335,8 @@ export class Requests {
   }
 
   /**
-   * Calls the handler. It is looked up and ownership is checked only now, since both may have
-   * changed while the request waited.
+   * Calls the handler. The handler or the key's owner may have changed while the request waited, so
+   * we look both up only now.
    */
   private call(
     handler: string,
