@@ -73,9 +73,9 @@ export interface JoinClusterOptions {
    */
   readonly signals?: boolean | undefined
   /**
-   * The address and port to listen on for gossip. Default: the first free port from 7946, on all
-   * addresses if there is a key, or if `insecure` is set and peers may be on other machines.
-   * Otherwise the default address is 127.0.0.1.
+   * The address and port to listen on for gossip. Default: the first free port from 7946, on
+   * 127.0.0.1. With a key, the default is to listen on all addresses. The same applies if
+   * `insecure` is set and peers may be on other machines.
    */
   readonly bind?:
     | { readonly host?: string | undefined; readonly port?: number | undefined }
@@ -89,8 +89,8 @@ export interface JoinClusterOptions {
     | undefined
   /**
    * The TCP port for links, the direct connections between processes. Open it in the firewall like
-   * the gossip port. Default: the first free one of the 100 ports from the gossip port + 1000, or
-   * any free port if all of them are taken.
+   * the gossip port. Default: the gossip port + 1000, or the next free port above that. If 100
+   * ports in a row are taken, any free port is used.
    */
   readonly linkPort?: number | undefined
   /**
@@ -140,16 +140,18 @@ export interface ClusterSettings {
   readonly name: string | undefined
   readonly discovery: DiscoveryPlan
   /**
-   * The address files in the temporary folder, through which processes on one machine find each
-   * other. It is set if that kind of discovery is used, and in a test run, which only reads the
-   * files to see which ports to avoid.
+   * Lets processes on one machine find each other through files in the temporary folder. A test run
+   * that joins no peers also gets this object, but only to learn which ports to avoid.
    */
   readonly neighbours?: Neighbours
   readonly keys: readonly Uint8Array[]
   readonly meta: object
   readonly minimum: number
   readonly hosts: readonly string[]
-  /** Names that must resolve to loopback addresses, because the process has no key. */
+  /**
+   * Host names to check at startup. Without a gossip key or `insecure`, they must resolve to
+   * loopback addresses.
+   */
   readonly loopbackNames: readonly string[]
   readonly port: number | undefined
   readonly advertise: JoinClusterOptions['advertise']
@@ -198,8 +200,8 @@ export function clusterSettings(
   const hosts = bind.host === undefined ? defaultHosts : [bind.host]
   const joinAddresses = discovery.by === 'addresses' ? discovery.addresses : []
   const loopbackNames = mayUseNetwork ? [] : checkLoopback([...joinAddresses, ...hosts])
-  // Normally we advertise the local address of the route to a peer. A coordinator's list needs our
-  // address before we know any peer, so on Fly.io take the private address from the environment.
+  // With a coordinator, we must publish our address before we know any peer. So we cannot derive it
+  // from the route to a peer, as we normally do. On Fly.io, the environment supplies the address.
   const flyAddress =
     discovery.by === 'coordinator' && hosts.includes('::')
       ? environment['FLY_PRIVATE_IP']
@@ -222,8 +224,8 @@ export function clusterSettings(
     app,
     ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
     // A test run must not take the port of a crashed development process, whose peers still try to
-    // reach it there. The empty checkout matches no real one, so the ports of all checkouts are
-    // avoided.
+    // reach it there. `Neighbours` reports such ports only for other Git checkouts. Pass '' as our
+    // checkout, so that it reports them for every checkout.
     ...(discovery.by === 'nobody' && discovery.isTest && { neighbours: new Neighbours(app, '') }),
     name: given.name ?? environment['HEARSAY_NAME'],
     discovery,

@@ -1,9 +1,6 @@
 import type { Clock } from '../runtime/runtime.ts'
 
-/**
- * A failure is logged only once it has lasted this long, so that one which a retry fixes is not
- * logged.
- */
+/** How long a failure must last before it is logged. A retry often fixes it sooner. */
 const LASTING_MS = 1_000
 /**
  * A cause is forgotten after this long without a failure. That is longer than any pause between

@@ -24,7 +24,10 @@ export const awkwardNames: readonly string[] = [
 
 export const contenders: readonly number[] = Array.from({ length: 16 }, (_, index) => index)
 
-/** Shorthands for a store's methods. Holders are numbers, and are spread over the processes. */
+/**
+ * Shorthands that the checks use to call the stores. A check names each holder by a number, which
+ * also selects the store that the holder uses.
+ */
 export class Trial {
   readonly leaseMs: number
   readonly slackMs: number

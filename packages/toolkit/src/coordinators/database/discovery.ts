@@ -13,7 +13,7 @@ const WITHDRAW_TIMEOUT_MS = 1_000
 
 export interface MemberRow {
   readonly address: string
-  /** When the row expires, as a number that grows with the database's clock. */
+  /** When the row expires, by the database's clock. The unit depends on the database. */
   readonly expiry: number
 }
 
@@ -48,11 +48,14 @@ export class DatabaseDiscovery implements Discovery {
   private readonly instance = randomUUID()
   private readonly context: CoordinatorContext
   private isRegistered = false
-  /** The lookup in progress. It may write our row again after `withdraw` has deleted it. */
+  /**
+   * The lookup in progress. `withdraw` waits for it, because a lookup could recreate our row just
+   * after it was deleted.
+   */
   private pending: Promise<unknown> | undefined
   /**
-   * If other processes list the same address as ours, the latest expiry of their rows at the
-   * previous lookup. Otherwise NaN.
+   * A twin is another process that lists the same address as ours. This is the latest expiry among
+   * the twins' rows at the previous lookup, or NaN if there were none.
    */
   private twinExpiry = Number.NaN
   private hasWarned = false
@@ -67,9 +70,9 @@ export class DatabaseDiscovery implements Discovery {
   }
 
   /**
-   * Reads the addresses of expired rows, once. If this database was cloned or restored from another
-   * one, they may belong to processes that still use the original. We try to join those processes
-   * for `LISTED_MS`, which is also how long a killed process stays listed.
+   * Reads the addresses in the expired member rows, and caches them. This database may be a clone
+   * or a restored backup. The rows may then belong to processes that still use the original. We try
+   * to join those processes for `LISTED_MS`, as long as we would try a killed process.
    */
   readExpired(): Promise<string[]> {
     this.expired ??= this.table.expired(new AbortController().signal).catch((error: unknown) => {

@@ -12,10 +12,10 @@ interface DriverPackage<Driver> {
 }
 
 /**
- * Loads the database driver that the application has installed, in a way that bundlers do not
- * follow.
- * @param importDriver Passed only by entry points such as hearsay/postgres, so that bundlers
- * include the driver.
+ * Loads the database driver that the application has installed. Bundlers cannot see the `require`
+ * calls here, so they do not bundle unused drivers.
+ * @param importDriver An import that bundlers can see, which is tried first. Only entry points such
+ * as hearsay/postgres pass it.
  */
 export async function findDriver<Driver>(
   importDriver: (() => Promise<unknown>) | undefined,

@@ -34,9 +34,10 @@ export class Resources<Row> {
 }
 
 /**
- * Maps an id in a lease's `resource` to the open coordinator that granted the lease, if it is in
- * this thread. The map is global because a bundler may give `fence` and the coordinator separate
- * copies of this module.
+ * Returns the map through which `fence` reaches the coordinator that granted a lease. Each open
+ * coordinator in this thread registers under an id, and puts that id in its leases' `resource`. The
+ * map is global because a bundler may give `fence` and the coordinator separate copies of this
+ * module.
  */
 export function localWatchers<Watcher>(engine: string): Map<string | undefined, Watcher> {
   const shared = globalThis as Record<symbol, Map<string | undefined, Watcher> | undefined>

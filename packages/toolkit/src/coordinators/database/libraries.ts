@@ -67,8 +67,8 @@ export function sessionOf(transaction: unknown): Session {
   if ('getQueryInterface' in given && has(given, 'query')) {
     return { send: (text) => given.query(text, { ...SEQUELIZE_OPTIONS }) }
   }
-  // Check `query` before the other methods, so that an application's own wrapper works whichever
-  // other methods it has.
+  // Prefer `query`. An application's own wrapper may also have a method such as `execute` or `raw`
+  // that means something else.
   if (has(given, 'query')) {
     // mysql2's plain connection uses callbacks, so switch to its promise API.
     const client = has(given, 'promise') ? given.promise() : given

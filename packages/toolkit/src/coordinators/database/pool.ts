@@ -16,8 +16,9 @@ const REFUSED_MS = 5_000
 const PROBE_MS = 1_000
 const CANCEL_INTERVAL_MS = 500
 /**
- * How long to wait for a cancelled statement to end before closing its connection. The wait grows
- * each time that cancelling has no effect, because the server may be up but unable to react.
+ * How long to wait for a cancelled statement to end before closing its connection. The wait doubles
+ * each time that cancelling has no effect. A stalled server may keep the closed sessions, so
+ * replacing them quickly could use up its connections.
  */
 const patienceMs = backoff(2_000, 64_000)
 const CLOSE_MS = 500
@@ -93,8 +94,8 @@ export class Pool<Connection extends PooledConnection> {
   private readonly ordinary = new Set<Job<Connection>>()
   private opening = 0
   /**
-   * The logins in progress that queued jobs are waiting for. The set is cleared when a queued job
-   * is aborted: a login that slow may never finish, so later jobs start their own.
+   * The logins in progress that queued jobs can count on. If a job gives up while it is queued,
+   * these logins may be stuck. We then clear the set, so that later jobs open new connections.
    */
   private readonly awaited = new Set<symbol>()
   private ignoredCancels = 0
@@ -229,9 +230,9 @@ export class Pool<Connection extends PooledConnection> {
       ![...all].some(hasAnswered) &&
       [...this.running.values()].some(({ signal }) => !signal.aborted)
     const isOther = (): boolean => server.differsFrom(connection.server)
-    // The new connection may have reached a different server. Wait briefly for the running
-    // statements, whose replies would show that the current server is still up. A login can finish
-    // before they do.
+    // We switch to a different server only if the current one has stopped answering. A login can be
+    // faster than the statements that are running on the current server. So wait briefly for their
+    // replies before deciding.
     await this.answers.until(() => !isOther() || !isInDoubt(), STILL_THERE_MS)
     if (!isOther() || ![...all].some(hasAnswered)) return this.follow(connection)
     this.warn(TWO_SERVERS)
@@ -309,9 +310,9 @@ export class Pool<Connection extends PooledConnection> {
 
   private release(connection: Connection): void {
     if (!connection.isClosed) this.idle.push(connection)
-    // Unless urgent work is waiting, dispatch on the next tick. The reply that just arrived may
-    // trigger a renewal. That renewal must get this connection before queued jobs do, so that it is
-    // sent before the application blocks the event loop again.
+    // The reply that just arrived may trigger a renewal, which must go out before the application
+    // blocks the event loop again. Wait one tick, so that queued jobs do not take this connection
+    // first.
     if (this.urgent.size > 0) this.dispatch()
     else realTimers.nextTick(() => this.dispatch())
     this.cancelTrim ??= systemClock.after(IDLE_MS, () => this.trim())

@@ -41,8 +41,8 @@ export interface Dialect<Query> extends Explainer, ConnectionSource<SqlConnectio
 const MAX_ATTEMPTS = 5
 
 /**
- * Runs statements on hearsay's own connections. Each statement is its own transaction, so it works
- * through poolers, and a frozen process holds no locks.
+ * Runs statements on hearsay's own connections. No transaction spans more than one round trip. So
+ * the statements work through poolers, and a frozen process holds no locks.
  */
 export class SqlDatabase<Query> {
   readonly server = new CurrentServer()
@@ -72,8 +72,9 @@ export class SqlDatabase<Query> {
   }
 
   /**
-   * @param statement builds the query at the moment when it is sent
-   * @param isUrgent renewals must not wait behind a burst of claims
+   * Runs a statement on a pooled connection, and returns its rows.
+   * @param statement builds the query just before it is sent
+   * @param isUrgent true for calls such as renewals, which must not wait behind a burst of claims
    */
   query<Column extends string>(
     statement: (schema: string) => Query,

@@ -31,7 +31,10 @@ export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
   readonly checkOtherStores?: (signal: AbortSignal) => Promise<void>
 }
 
-/** @param open gets the application's name as it is stored, and the `leaseMs` that applies */
+/**
+ * Builds a coordinator from the parts that are specific to one database.
+ * @param open Creates those parts. Its `app` argument is already escaped by `storedName`.
+ */
 export function databaseCoordinator(
   name: string,
   ownLeaseMs: number | undefined,

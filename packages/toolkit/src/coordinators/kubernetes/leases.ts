@@ -127,9 +127,9 @@ export class KubernetesLeases implements LeaseStore {
   ): Promise<boolean> {
     const attempt: Decide<boolean> = async (record) => {
       if (record?.holder !== storedName(holder)) return false
-      // Compare with the cached token if hearsay has not written the Lease since. Until the first
-      // renewal, the token is read from the resource version, which changes if a controller adds a
-      // label.
+      // Until its first renewal, a lease's token is the Lease's resource version. That version also
+      // changes when a controller adds a label, which would look like a lost lease. So trust our
+      // cached token as long as hearsay has not written the Lease again.
       const known = this.seen.get(name)?.record
       if ((known?.writeId === record.writeId ? known : record).token !== token) return false
       return (await change(record)) || CHANGED

@@ -41,7 +41,10 @@ export function after(ms: number): object {
   return { $add: ['$$NOW', Math.ceil(ms)] }
 }
 
-/** Checks the server and the privileges, which also creates the collections. */
+/**
+ * Checks the user's privileges with a trial write to each collection. The write also creates the
+ * collection if it is missing.
+ */
 export async function prepareCollections(
   db: Db,
   warn: (text: string) => void,

@@ -75,7 +75,7 @@ export class Database {
   readonly name: string
   readonly server = new CurrentServer()
   private readonly breaker: CircuitBreaker
-  /** Closures hide the client from `inspect` and error reporters, because it holds the password. */
+  /** The client holds the password, so closures hide it from `inspect` and error reporters. */
   private readonly open: () => Promise<Collections>
   private readonly closeClient: () => Promise<void> | undefined
   private readonly closing = new AbortController()

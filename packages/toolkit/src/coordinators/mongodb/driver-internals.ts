@@ -55,8 +55,9 @@ export function followServer(client: MongoClient, current: CurrentServer): void 
 }
 
 /**
- * Returns the number of the session's current transaction. The driver adds the pending increment
- * only when it sends the first command.
+ * Returns the number of the session's current transaction. The driver updates `txnNumber` only when
+ * it sends the transaction's first command. Until then, it keeps the difference in
+ * `txnNumberIncrement`.
  */
 export function txnNumberOf(session: ClientSession): number {
   return session.serverSession.txnNumber + Number(at(session, 'txnNumberIncrement') ?? 0)

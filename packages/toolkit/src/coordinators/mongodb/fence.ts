@@ -17,8 +17,8 @@ interface LeaseRow {
   readonly id: string
   readonly name: string
   /**
-   * The id under which `fence` finds the lease holder's `FencedTransactions`, to record the
-   * transaction there. A lease from version 0.6 or earlier has none.
+   * The id of the holder's `FencedTransactions`, where `fence` records the transaction. A lease
+   * from version 0.6 or earlier has none.
    */
   readonly watcher?: string
 }
@@ -31,8 +31,8 @@ const needs: Readonly<Record<string, string | undefined>> = {
   20: 'a replica set, since a single server has no transactions',
 }
 
-// Accept only strings. A lease may have come in a message, and an object in a filter would act as a
-// query operator.
+// The lease may have been received from another process, so accept only strings. In a filter, an
+// object would act as a query operator.
 export const resources = new Resources<LeaseRow>('mongodb:', 'MongoDB', (row) =>
   Object.values(row).every((each) => typeof each === 'string'),
 )

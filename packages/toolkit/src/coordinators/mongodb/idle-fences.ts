@@ -29,8 +29,8 @@ export function keyOf(session: SessionId, txnNumber: unknown): string {
 }
 
 /**
- * Records the transactions that call `fence`, and ends those that stay idle after their lease has
- * ended. Both happen in the background. If either fails, the server's own time limit still ends the
+ * Records the transactions that call `fence`, and ends those that stay idle after their lease was
+ * lost. Both happen in the background. If either fails, the server's own time limit still ends the
  * transaction.
  */
 export class FencedTransactions {
@@ -51,8 +51,8 @@ export class FencedTransactions {
   }
 
   /**
-   * Aborts this database user's recorded transactions whose lease has ended, if they have been idle
-   * for `leaseMs`.
+   * Aborts fenced transactions that have been idle for `leaseMs`, if their lease has expired or has
+   * a new token. It sees only the transactions of this database user.
    */
   endIdle(): void {
     this.run(async ({ db, leases }) => {

@@ -37,8 +37,8 @@ interface RequestedLease {
 type GrantedLease = RequestedLease & Grant
 
 /**
- * Builds an update that changes the document only if the condition holds. In comparisons, a missing
- * field is less than any value.
+ * Builds an update that changes the document only if the condition holds. MongoDB treats a missing
+ * field as less than any value, so a new document without `expiresAt` counts as expired.
  */
 function changeIf(condition: object, change: object): Document[] {
   return [{ $replaceWith: { $cond: [condition, { $mergeObjects: ['$$ROOT', change] }, '$$ROOT'] } }]
@@ -174,8 +174,9 @@ export class MongodbLeases implements LeaseStore {
         const options = { ...LIMITED, ...TOKEN, upsert: true, returnDocument: 'after' } as const
         return [await leases.findOneAndUpdate({ _id: ids[0] }, update, options)]
       }
-      // A new document counts as a free lease because it has no holder. Its expiry is set to now,
-      // because a sweep could otherwise delete it before it is acquired.
+      // A batch inserts its missing documents first, and acquires them in a second step. Give them
+      // a current expiry, so that a sweep does not delete them in between. They have no holder, so
+      // they count as free.
       const blank = { token: 0n, expiresAt: new Date() }
       if (!(await upsertAll(leases, { ids, update, options: LIMITED, blank }))) return []
       const options = { ...LIMITED, ...TOKEN, batchSize: ids.length }
@@ -213,9 +214,9 @@ async function passGuards(
   } catch (error) {
     if (failureOf(error).code !== TIME_LIMIT_EXCEEDED) throw error
   }
-  // The write timed out, so find the guard document that is locked. The server updates existing
-  // guards in order of id, and new guards last. So the locked guard is the first that was not
-  // written.
+  // The write timed out because a fenced transaction has locked one of the guard documents. The
+  // server updates existing guards in order of id, and new guards last. It stopped at the locked
+  // guard, so look for the first one that it did not write.
   const found = await guards
     .find({ _id: { $in: ids } }, LIMITED)
     .sort({ _id: 1 })

@@ -3,8 +3,8 @@ import { type Collections, LIMITED } from './collections.ts'
 import type { Database } from './database.ts'
 
 /**
- * The id of the document in hearsay_stores that keeps the highest token of all swept leases, so that
- * tokens grow even if the server's clock is set back.
+ * The id of a special document in hearsay_stores. It keeps the highest token of all deleted leases,
+ * so that new tokens are higher even if the server's clock is set back.
  */
 export const TOKEN_FLOOR = 'token floor'
 

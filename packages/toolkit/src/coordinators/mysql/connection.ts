@@ -27,8 +27,8 @@ const OWN_OPTIONS = {
   trace: false,
 }
 
-// Short lock timeouts keep a blocked statement from outliving its caller for long. READ COMMITTED
-// takes no gap locks, which would make unrelated names wait for each other.
+// Short lock timeouts keep a blocked statement from outliving its caller for long. We use READ
+// COMMITTED to avoid gap locks, because they would make unrelated names wait for each other.
 const CONFIGURE = `
   SET SESSION autocommit = 1, innodb_lock_wait_timeout = 2, lock_wait_timeout = 2,
     sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', sql_safe_updates = 0;

@@ -39,8 +39,8 @@ interface LeaseRow {
   readonly name: string
   readonly leaseMs: number
   /**
-   * The id under which `fence` finds the lease holder's own database connections, to check the
-   * transaction from outside. A lease from version 0.7 or earlier has none.
+   * The key of the holder's connection pool in `watchers`. `fence` may need that pool to check that
+   * its transaction is open. A lease from version 0.7 or earlier has none.
    */
   readonly watcher?: string
 }
@@ -65,8 +65,8 @@ const needs: Readonly<Record<string, string | undefined>> = {
     'a user with SELECT on hearsay_leases, and with INSERT and UPDATE on hearsay_fences',
 }
 
-// Validate the schema and id, because they are inserted into SQL, and a lease may have come in a
-// message.
+// The schema and id are inserted into SQL. Validate them, because the lease may have been received
+// from another process.
 export const resources = new Resources<LeaseRow>(
   'mysql:',
   'MySQL',
@@ -147,10 +147,10 @@ async function checkTransaction(
 }
 
 /**
- * Uses hearsay's own connection to check that `fence` was called in an open transaction. `fence`
- * first writes a row to hearsay_fences, and then reads the lease. If that row was written before
- * `readAt` on the same connection, and is still locked, then one open transaction spans both
- * statements.
+ * Checks that `fence` was called in an open transaction, using one of hearsay's own connections.
+ * `fence` has written a row to hearsay_fences, and has then read the lease at `readAt`. A commit
+ * would have unlocked that row. So if the row is still locked, both statements ran in a transaction
+ * that is still open.
  */
 async function checkFromOutside(
   database: Database,

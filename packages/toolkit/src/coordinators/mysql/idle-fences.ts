@@ -14,8 +14,8 @@ const WAITS_FOR_CLIENT =
   "(process.command = 'Sleep' OR process.state IN ('Sending to client', 'Writing to net'))"
 
 /**
- * Tests whether the transaction that called `fence` is still open. Until it ends, its row in
- * hearsay_fences is uncommitted and locked.
+ * Tests whether the transaction that called `fence` is still open. An open transaction keeps its
+ * row in hearsay_fences locked, so a read with SKIP LOCKED finds nothing.
  */
 export const IS_OPEN = `(SELECT 1 FROM hearsay_fences AS ended
   WHERE ended.id = fence.id AND ended.connection_id = fence.connection_id

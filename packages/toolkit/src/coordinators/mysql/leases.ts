@@ -90,7 +90,7 @@ function renewSql(wanted: string, leaseMs: number): string {
  * because the count of affected rows depends on a connection flag.
  */
 export class MysqlLeases implements LeaseStore {
-  /** The id with which `fence` finds this store's database in `watchers`. */
+  /** The key under which this store's database is registered in `watchers`, for `fence`. */
   readonly watcher = randomUUID()
   readonly leaseMs: number
   private readonly database: Database
@@ -131,8 +131,9 @@ export class MysqlLeases implements LeaseStore {
       schema = found
       return acquireSql(wantedSql(wanted), app, leaseMs)
     }, signal)
-    // A row may already name this holder because an earlier attempt won the lease. Report such a
-    // lease as won only if this attempt has extended its expiry.
+    // An earlier attempt may already have won a lease for this holder. If its row was locked, this
+    // attempt has skipped it, and the lease may expire soon. So count a lease as won only if it has
+    // the new expiry.
     const won = rows.filter((row) => row.is_own === '1' && +row.expiry >= +least.expiry)
     if (won.length > 0) this.database.expectRenewals()
     this.idleFences.close(rows.filter((row) => row.is_free === '1').map(({ id }) => id))

@@ -2,9 +2,9 @@ import type { RecordTable } from '../database/registry.ts'
 import { bytes, type Database, idOf } from './database.ts'
 
 /**
- * Accesses the row of hearsay_stores that identifies this lease store. Its column `value` holds
- * `isEstablished`: 1 once every process uses the coordinator, so that the peers have stopped voting
- * on claims and leases.
+ * Reads and writes the row of hearsay_stores that identifies this lease store. The column `value`
+ * stores the flag `isEstablished`. It is 1 once every process uses the coordinator, and the peers
+ * no longer vote on claims and leases.
  */
 export function recordOf(database: Database, app: string, server: string): RecordTable {
   const id = `x'${idOf(app, '')}'`

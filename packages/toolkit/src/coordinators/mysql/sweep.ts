@@ -2,8 +2,8 @@ import { CLAIM_RETENTION_MS } from '../../leases/store/lease-store.ts'
 import { after, type Database } from './database.ts'
 
 /**
- * The id of the row in hearsay_stores that keeps the highest token of all swept leases, so that tokens
- * grow even if the database's clock is set back.
+ * The id of a special row in hearsay_stores. It keeps the highest token of all deleted leases, so
+ * that new tokens are higher even if the database's clock is set back.
  */
 export const TOKEN_FLOOR = `x'${'00'.repeat(32)}'`
 
@@ -11,8 +11,8 @@ const BATCH_ROWS = 2_000
 const LONG_AGO = after(-CLAIM_RETENTION_MS)
 
 /**
- * Deletes by primary key, so that the statement never waits for a row that an open fence has
- * locked.
+ * Deletes a batch of old rows without waiting for any row that a fenced transaction has locked. The
+ * subquery skips locked rows. The DELETE then goes by primary key, so that it touches no other row.
  */
 const deleteExpired = (table: string, ...key: string[]): string => `
   DELETE ${table} FROM (

@@ -19,10 +19,10 @@ const CLIENT_SSL = 0x800
 class HiddenCertificateError extends Error {}
 
 /**
- * Adds the TLS feature that these options need to a client. The client must not have read the
- * server's greeting yet.
- * @returns a function that says whether a login that failed with the given error should be repeated
- * with an unmodified client
+ * Patches a client to use TLS if the server offers it, or to verify a certificate against an IP
+ * address. The options decide which patch applies, if any. Call it before the client has read the
+ * server's greeting.
+ * @returns A test for login errors. If it returns true, log in again with an unpatched client.
  */
 export function adjustTls(client: Client, options: ConnectionOptions): (error: unknown) => boolean {
   const { ssl, host = '' } = options
@@ -36,9 +36,8 @@ export function adjustTls(client: Client, options: ConnectionOptions): (error: u
 }
 
 /**
- * Whether to use TLS, without checking the certificate, if the server offers it. A local socket or
- * the application's own stream needs no TLS. And if the application has pinned the server's public
- * key, that key protects the password better than such TLS would.
+ * Whether to use unverified TLS if the server offers it. A local socket or the application's own
+ * stream needs no TLS. A pinned server key protects the password better than unverified TLS would.
  */
 function prefersTls(options: ConnectionOptions): boolean {
   const { ssl, socketPath, stream, serverPublicKey, authPlugins } = options as Record<

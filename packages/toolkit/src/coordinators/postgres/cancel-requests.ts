@@ -11,8 +11,8 @@ const MAX_UNANSWERED = 8
 const KEEP_ALIVE_MS = 10_000
 
 /**
- * The internals that pg's `cancel` uses. We use them directly, because `cancel` reports no
- * completion and throws its errors.
+ * A pg client, with the internals needed to send a cancel request. We avoid pg's own `cancel`,
+ * because it does not report when it is done, and its errors cannot be caught.
  */
 export interface CancellableClient extends Omit<Client, 'connection'> {
   readonly processID: number

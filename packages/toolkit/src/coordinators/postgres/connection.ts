@@ -82,8 +82,8 @@ export class PostgresConnection implements PooledConnection {
    * process is exiting.
    */
   async query<Row>({ name, ...query }: QueryConfig<unknown[]>): Promise<Row[]> {
-    // Use a named prepared statement only on a direct connection. It is planned only once, but
-    // would be lost when a pooler switches to another session.
+    // A named prepared statement saves planning time, but exists only in one session. A pooler
+    // switches between sessions, so use the name only on a direct connection.
     const result = await this.client.query({ ...query, ...(this.isDirect && name && { name }) })
     this.answeredAt = systemClock.now()
     // pg returns an array of results if the query has several statements.

@@ -19,7 +19,8 @@ export function loadDriver(importDriver?: () => Promise<unknown>): Promise<Drive
     entryPoint: 'postgres',
     // Older releases of pg lack `unref`, so an idle connection would keep the process from exiting.
     isUsable: ({ Client }) => 'unref' in Client.prototype,
-    // pg 8.7 and 8.8 work too, but crash the process if the password is missing.
+    // The check above also accepts pg 8.7 and 8.8. We ask for 8.9, because those two crash the
+    // process if the password is missing.
     needed: 'PostgreSQL as a coordinator needs the package pg, 8.9 or later',
   })
 }
@@ -52,8 +53,8 @@ export function createClient(driver: Driver, config: ClientConfig): ConfiguredCl
 }
 
 /**
- * Adds a certificate check that handles IPv6 addresses. It is set on the constructed client,
- * because a URL overrides the option `ssl`.
+ * Adds a certificate check that handles IPv6 addresses. Passing it in the option `ssl` would not
+ * work, because a URL overrides that option. So we patch the client after creating it.
  */
 function matchIPv6({ connection }: { readonly connection?: object }): void {
   const { ssl = false } = (connection ?? {}) as { ssl?: boolean | object }

@@ -38,8 +38,8 @@ interface LeaseRow {
   /** The role of hearsay's own connections. A lease from version 0.5 or earlier has none. */
   readonly role?: string
   /**
-   * The id under which `fence` finds the lease holder's `Heartbeats`, which keep the transaction
-   * from timing out. A lease from version 0.6 or earlier has none.
+   * The id of the holder's `Heartbeats`. `fence` registers the transaction there, so that it does
+   * not time out. A lease from version 0.6 or earlier has none.
    */
   readonly watcher?: string
 }
@@ -67,7 +67,8 @@ const needs: Readonly<Record<string, string | undefined>> = {
   '42501': 'a role with SELECT and UPDATE on hearsay_leases',
 }
 
-// Validate the schema, because it is inserted into SQL, and a lease may have come in a message.
+// The schema is inserted into SQL. Validate it, because the lease may have been received from
+// another process.
 export const resources = new Resources<LeaseRow>('postgres:', 'PostgreSQL', ({ schema }) =>
   IDENTIFIER.test(schema),
 )
@@ -135,9 +136,9 @@ function isHeldSql({ token }: Grant): string {
 }
 
 /**
- * Builds SQL that tests whether row-level security is the reason why the lease's row could not be
- * locked. The row of an expired lease may have been deleted, so the policies are tested on the
- * application's store record, which is never deleted.
+ * Builds SQL that tests whether row-level security kept `fence` from locking the lease's row. A
+ * missing row proves nothing, because expired leases get deleted. So we also try to lock the row
+ * that identifies the store, which is never deleted.
  */
 function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Grant): string {
   const rowNamed = `SELECT FROM ${table} WHERE app = ${literal(app)} AND name =`
@@ -147,16 +148,15 @@ function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Gran
 }
 
 /**
- * Builds SQL for the default idle timeout of a transaction that calls `fence`. The timeout ends the
- * transaction if its process freezes.
- * - Normally it is `BACKSTOP` times `leaseMs`, and heartbeats keep resetting it.
- * - Without heartbeats, a timeout would also hit a healthy process. So we add none, and leave it to
- *   the other processes to end a frozen transaction.
- * - In both cases, a shorter timeout of the session itself applies, but it is raised to at least
- *   `leaseMs`.
- * - It is always `leaseMs` if other processes cannot end the transaction, because the next holder
- *   then has to wait for the timeout. That happens if hearsay's role lacks the privileges, or while
- *   a process of an older release is running.
+ * Builds SQL for the default idle timeout of a fenced transaction. The timeout ends the transaction
+ * if its process freezes.
+ *
+ * With heartbeats, the timeout is `BACKSTOP` times `leaseMs`. Without them we add none, because it
+ * would also hit a healthy process. Other processes then end a frozen transaction. In both cases we
+ * keep the session's own timeout if it is shorter, but raise it to at least `leaseMs`.
+ *
+ * Other processes cannot end the transaction if hearsay's role lacks the privileges, or if they run
+ * an older release. The next holder then has to wait for the timeout, so we set it to `leaseMs`.
  */
 function defaultTimeoutSql(
   table: string,
@@ -171,8 +171,8 @@ function defaultTimeoutSql(
 }
 
 /**
- * Encodes a string literal whose meaning does not depend on session settings, and in which no
- * library finds a placeholder.
+ * Quotes text as an SQL string literal. Punctuation is escaped, so that no library mistakes a `?`
+ * or `$1` for a placeholder. The result does not depend on session settings.
  */
 function literal(text: string): string {
   const escaped = (each: string): string =>

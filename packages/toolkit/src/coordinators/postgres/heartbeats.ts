@@ -1,12 +1,13 @@
 // Keeps fenced transactions open while their process is alive. PostgreSQL's idle timeout cannot
 // tell a frozen process from one that is waiting for another service. So a running process resets
-// the timeout with an empty statement, the heartbeat. The application does not tell hearsay when
-// its transaction ends, so we poll `pg_stat_activity` before each heartbeat. That way a connection
-// that has gone back to its pool gets none.
+// the timeout with an empty statement, the heartbeat.
 //
-// The poll also shows when the application last used the transaction. But the server shows only a
-// session's last statement. If the application sends one between the poll and the heartbeat, we
-// never see it. So we poll at random intervals, and do not count the duration of a poll as unused
+// The application does not tell hearsay when its transaction ends. So we poll `pg_stat_activity`
+// before each heartbeat, and send none if the transaction is gone.
+//
+// The poll also shows when the application last used the transaction, but it has a blind spot. The
+// server shows only a session's last statement, so our heartbeat hides any statement sent since the
+// poll. To compensate, we poll at random intervals, and do not count a poll's duration as unused
 // time.
 import { AsyncResource } from 'node:async_hooks'
 import { randomUUID } from 'node:crypto'
@@ -22,8 +23,10 @@ export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
 const isLongAgoSql = (time: string, leaseMs: number): string =>
   `${time} <= now() - ${FORGOTTEN_LEASES * leaseMs} * interval '1 ms'`
 
-// `is_released`: all leases of the transaction ended long ago. `needs_timeout`: one lease ended long
-// ago, and hearsay's role may not end the transaction, so only the server's timeout can free it.
+// Lists the open transactions that called `fence` for the leases in $2.
+// - `is_released`: all of the transaction's leases ended long ago.
+// - `needs_timeout`: at least one ended long ago, but our role may not end the transaction. Only
+//   the server's timeout can end it.
 const openSql = (schema: string, leaseMs: number): string => `
   SELECT backend_xid AS id, min(NULLIF(state, 'disabled')) AS state, bool_or(is_expired) AS is_expired,
     ${isLongAgoSql('max(last_expires_at)', leaseMs)} AS is_released,
@@ -65,9 +68,9 @@ interface WatchedTransaction extends FencedSession {
 }
 
 /**
- * Sends heartbeats that keep this process's transactions open after they call `fence`, even after
- * the lease is released. It stops when one of a transaction's leases is lost, or when the
- * application seems to have forgotten to end the transaction.
+ * Sends heartbeats that keep this process's fenced transactions from timing out. They continue
+ * after a voluntary release of the lease. They stop if a lease is lost, or if the application seems
+ * to have forgotten to end the transaction.
  */
 export class Heartbeats {
   readonly id = randomUUID()
@@ -102,8 +105,8 @@ export class Heartbeats {
   }
 
   /**
-   * Called for each release. Stops the heartbeats if the lease was lost and not given up
-   * voluntarily. A poll cannot detect that, because both cases look the same in the database.
+   * Stops the heartbeats if the released lease was lost. A poll cannot detect that, because in the
+   * database a lost lease looks the same as a voluntary release.
    */
   released({ name, token, isLost }: ReleasedLease): void {
     if (isLost !== true) return
@@ -121,8 +124,8 @@ export class Heartbeats {
   }
 
   private schedule(): void {
-    // Randomize the interval. Otherwise a periodic statement of the application could fall into
-    // every poll, where we cannot see it.
+    // We miss any statement that the application sends during a poll. Randomize the interval, so
+    // that a periodic statement cannot coincide with every poll.
     this.cancelPoll ??= systemClock.after((this.leaseMs / 4) * (1 - Math.random() / 4), () => {
       this.cancelPoll = undefined
       if (this.watched.size === 0) return

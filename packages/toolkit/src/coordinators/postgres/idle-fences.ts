@@ -26,9 +26,9 @@ export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
  * `leaseMs`. Without this limit, heartbeats would keep it open, and it would block its released
  * lease forever.
  *
- * Its heartbeats then have the text `FORGOTTEN`. Once a lease of the transaction has also been over
- * for this long, a process that wants that lease ends the transaction. Once all its leases have,
- * the heartbeats stop, and the server's timeout ends it.
+ * A forgotten transaction gets heartbeats with the text `FORGOTTEN`. A process that wants one of
+ * its leases may end it, once that lease has been over for equally long. When that is true of all
+ * its leases, the heartbeats stop and the server's timeout ends the transaction.
  */
 export const FORGOTTEN_LEASES = 8
 export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
@@ -46,7 +46,10 @@ export function markSql(timeoutMs: string | undefined): string {
 
 // `oidSql` and `isSuperSql` avoid `pg_roles`, because some servers revoke the right to read it.
 const oidSql = (role: string): string => `CAST(to_regrole(quote_ident(NULLIF(${role}, ''))) AS oid)`
-/** Tests for a superuser: only a superuser may change a system catalog, whatever was granted. */
+/**
+ * Tests whether a role is a superuser. PostgreSQL denies TRUNCATE on a system catalog to all other
+ * roles, even if it was granted.
+ */
 const isSuperSql = (oid: string): string =>
   `has_table_privilege(${oid}, 'pg_catalog.pg_authid', 'TRUNCATE')`
 
@@ -74,14 +77,19 @@ const MARKS = "pg_locks WHERE locktype = 'advisory' AND objsubid = 1 AND mode = 
  * also make this true.
  */
 export const HAS_FENCES = `EXISTS (SELECT FROM ${MARKS})`
-/** Whether this role may use `HAS_FENCES`, which would otherwise fail the whole statement. */
+/**
+ * Whether this role may read `pg_locks`. Without that privilege, any statement that contains
+ * `HAS_FENCES` fails.
+ */
 export const MAY_SEE_LOCKS = `has_table_privilege('pg_catalog.pg_locks', 'SELECT')
   AND has_function_privilege('pg_catalog.pg_lock_status()', 'EXECUTE')`
 
 /**
- * Builds SQL that lists the sessions with a fence on any lease of application $1 that meets the
- * condition. The FULL JOIN prevents a nested loop: the planner expects a single lock, and would
- * compare each lock with every lease.
+ * Builds SQL that lists the sessions with a fenced transaction. It considers the leases of
+ * application $1 that meet `condition`.
+ *
+ * The planner expects a single lock, so it would choose a nested loop and compare each lock with
+ * every lease. A FULL JOIN rules out that plan.
  */
 export const fencesSql = (schema: string, condition: string): string => `(
   SELECT pid, seed, bool_or(holder IS NOT NULL AND ${IS_OVER}) AS is_expired,
@@ -99,9 +107,9 @@ export const fencesSql = (schema: string, condition: string): string => `(
 // A session that is waiting for its client to read or send data is treated as idle too. PostgreSQL
 // reports it as `active`, and applies no timeout to it.
 //
-// `is_overdue` marks the transactions to warn about. It waits until the lease has been over for
-// twice `leaseMs`, because we may not see the state of another role's session. If such a session is
-// idle and has an idle timeout, the server has ended it by then.
+// `is_overdue` marks the transactions to warn about. We may be unable to see whether another role's
+// session is idle. So we warn only twice `leaseMs` after the lease has ended, which gives the
+// server's idle timeout time to act.
 const endSql = (schema: string): string => `
   SELECT activity.pid, usename AS role, may_end, CASE WHEN may_end AND idle_ms > 0
       AND (state LIKE 'idle in transaction%' OR wait_event_type = 'Client')

@@ -26,13 +26,12 @@ const claimSql = (schema: string): string => `
 // the last writes.
 const CLOCK_TOKEN = '(extract(epoch FROM clock_timestamp()) * 1e6)::bigint'
 
-// An existing row is first locked FOR UPDATE, which is impossible while an open transaction has
-// locked it with `fence`. A plain upsert would not take that lock. A row that appeared during the
-// statement was not locked, so it is left alone.
+// A new holder must not get a lease while a fenced transaction is open. A plain upsert would ignore
+// the lock that `fence` holds, so we first lock each existing row FOR UPDATE. We skip rows that we
+// cannot lock, and rows that appear during the statement.
 //
-// If not all leases are granted, the result also lists the requested leases that were expired or
-// released, without a token. The caller looks for fenced transactions that block those it did not
-// get.
+// If any request fails, the result also lists the expired or released leases, without a token. A
+// fenced transaction may be blocking them, so the caller checks for one.
 function acquireSql(schema: string): string {
   const tokenOf = (key: string): string =>
     `SELECT token FROM ${schema}.hearsay_leases WHERE (app, name) = (${key})`
@@ -57,9 +56,9 @@ function acquireSql(schema: string): string {
       AND (${tokenOf('$1, wanted.name')} AND (holder IS NULL OR expires_at <= now())) IS NOT NULL`
 }
 
-// Matches the leases of a batch that are still held. Rows are locked in order, or a renewal and a
-// release could deadlock. It avoids a join, because a join that was planned for a small table takes
-// quadratic time.
+// Builds a condition that matches the leases of a batch that are still held. It locks the rows in
+// order, because a renewal and a release could otherwise deadlock. We avoid a join: if it was
+// planned while the table was small, it takes quadratic time.
 const isHeldSql = (schema: string): string => `app = $1 AND name = ANY (ARRAY(
   SELECT name FROM ${schema}.hearsay_leases
   WHERE app = $1 AND name = ANY ($2) AND $3::jsonb ? concat_ws(E'\\n', name, holder, token)

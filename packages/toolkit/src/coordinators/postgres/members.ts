@@ -11,9 +11,9 @@ const lookupSql = (schema: string): string => `
   SELECT instance, address, extract(epoch FROM expires_at) AS expiry FROM ${schema}.hearsay_members
   WHERE app = $1 AND instance <> $2 AND expires_at > now()`
 
-// Looks for an expired lease. That is costly, since it reads every row version of every lease, so
-// `condition` lets the server skip the scan. Rows with the token 0 or 1 are hearsay's own
-// bookkeeping, not leases.
+// Looks for an expired lease. The scan is costly, since it reads every row version of every lease.
+// The server skips it if `condition` is false, for example when no fenced transaction is open. Rows
+// with the token 0 or 1 are hearsay's own bookkeeping, not leases.
 const expiredLeaseSql = (schema: string, condition: string): string => `
   SELECT 1 FROM ${schema}.hearsay_leases
   WHERE ${condition} AND app = $1 AND holder IS NOT NULL AND expires_at <= now() AND token > 1 LIMIT 1`

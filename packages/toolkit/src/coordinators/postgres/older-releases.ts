@@ -1,12 +1,12 @@
 // Version 0.5 and earlier cannot end the transaction of a frozen holder, and rely on the server's
-// timeout. So `fence` has to know whether such an older process is running. The database role that
-// calls `fence` may have access to the lease table only. Each member lookup that finds an older
-// process therefore records that in a row of the lease table.
+// timeout. So `fence` has to know whether such an older process is running. The member table shows
+// that, but `fence` may be allowed to read only the lease table. So when a lookup finds an older
+// process, it writes a marker row to the lease table.
 import { LISTED_MS } from '../database/discovery.ts'
 
 /**
- * The suffix of the instance id of each process that can end fenced transactions. It is part of the
- * stored format.
+ * A process appends this to its instance id to show that it can end fenced transactions. It is part
+ * of the stored format.
  */
 export const ENDS_FENCES = '+fences'
 
@@ -22,8 +22,8 @@ export const noteOlderSql = (schema: string): string => `
   ON CONFLICT (app, name) DO UPDATE SET expires_at = excluded.expires_at`
 
 /**
- * Builds SQL that tests whether a process of version 0.5 or earlier is running. It checks the
- * application of the outer query's row `lease`.
+ * Builds SQL that tests whether the application has a running process of version 0.5 or earlier.
+ * The enclosing query must provide `lease.app`.
  */
 export const hasOlderSql = (table: string): string => `EXISTS (
   SELECT FROM ${table} AS older

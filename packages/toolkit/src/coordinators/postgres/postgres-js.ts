@@ -5,8 +5,8 @@ import { HearsayError } from '../../common/errors.ts'
 
 interface Query {
   /**
-   * The function that submits the query. Each transaction and each savepoint has its own, so it
-   * identifies them.
+   * The function that submits the query. Each transaction and each savepoint has its own handler,
+   * so it tells us where the query belongs.
    */
   readonly handler: object
   reject(error: Error): void
@@ -29,7 +29,10 @@ interface Sql {
 export const UNCONFINED =
   'With postgres.js 3, the rest of a transaction can still commit after its connection was closed. Pass fence() the transaction itself and not a wrapper, so that it can prevent that, or upgrade to postgres.js 4.'
 
-/** The fenced transactions, and the connections whose `execute` we have already wrapped. */
+/**
+ * Holds two kinds of objects: the `reserved` value of each fenced transaction, and each connection
+ * that `check` has patched.
+ */
 const known = new WeakSet<object>()
 const transactionOf = new WeakMap<object, object>()
 
@@ -55,8 +58,8 @@ export async function confineToTransaction(transaction: object): Promise<boolean
     known.add(connection).add(reserved)
     transactionOf.set(query.handler, reserved)
     const { savepoint } = sql
-    // Wrap `savepoint` too. A savepoint that begins after the transaction has ended gets a new
-    // handler, which our check would not recognize.
+    // Refuse new savepoints once the transaction has ended. Their queries would have a new
+    // `handler`, so `check` could not trace them to this transaction.
     sql.savepoint &&= (...values) =>
       connection.reserved === reserved ? savepoint?.(...values) : Promise.reject(ended())
     isConfined = true

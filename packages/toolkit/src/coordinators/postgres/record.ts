@@ -2,8 +2,8 @@ import type { RecordRow, RecordTable } from '../database/registry.ts'
 import type { Database, Statement } from './database.ts'
 
 /**
- * The name of the record's row. It cannot collide with a lease, because stored names never contain
- * a lone backslash.
+ * The name of the row in hearsay_leases that identifies this lease store. It cannot collide with a
+ * lease, because stored names never contain a lone backslash.
  */
 export const RECORD_NAME = "chr(92) || 'store'"
 
@@ -19,9 +19,10 @@ const establishSql = (schema: string): string => `
   UPDATE ${schema}.hearsay_leases SET token = $2 WHERE app = $1 AND name = ${RECORD_NAME}`
 
 /**
- * Accesses the record that identifies this lease store. It is a row of the lease table, so that it
- * needs no schema change. The row's holder is a random id. Its token holds `isEstablished`: 1 once
- * every process uses the coordinator, so that the peers have stopped voting on claims and leases.
+ * Reads and writes the record that identifies this lease store. It is a row of the lease table, so
+ * that it needs no schema change. The column `holder` stores a random id, and `token` stores the
+ * flag `isEstablished`. The flag is 1 once every process uses the coordinator, and the peers no
+ * longer vote on claims and leases.
  */
 export class PostgresRecord implements RecordTable {
   private readonly database: Database

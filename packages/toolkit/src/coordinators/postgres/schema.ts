@@ -22,8 +22,8 @@ export interface SchemaChoice {
   /** The schema that was asked for. Without one, the search path decides. */
   readonly schema: string | undefined
   /**
-   * The value of Prisma's URL parameter `schema`. hearsay ignores it. If no schema was asked for,
-   * hearsay warns when this value differs from the schema that it uses.
+   * Prisma's URL parameter `schema`, which does not choose hearsay's schema. We keep it only to
+   * warn if the search path leads to a different one.
    */
   readonly ignored: string | undefined
   readonly app: string

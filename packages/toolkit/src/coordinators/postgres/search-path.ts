@@ -6,7 +6,9 @@ import type { Send } from '../database/sql-database.ts'
 import { failureOf } from '../engine.ts'
 import { type SchemaUsage, usesOf } from './other-schemas.ts'
 
-/** The schema in which a search path finds hearsay's tables, or would create them. */
+/**
+ * The schema that a search path leads to. hearsay's tables are there, or would be created there.
+ */
 interface Place {
   readonly name: string | null
   readonly schema: string
@@ -22,31 +24,30 @@ const PLACE = `
     WHERE relname IN ('hearsay_leases', 'hearsay_claims', 'hearsay_members')
       AND pg_table_is_visible(pg_class.oid)) AS place`
 
-// Reads the schema for the current search path, and then for the default one. The statements of one
-// query form one transaction, so SET LOCAL leaves the session unchanged. The role is reset too,
-// because it decides what "$user" means.
+// Runs `PLACE` twice: with the session's current search path, and with the default one. The
+// statements of one query form one transaction, so SET LOCAL leaves the session unchanged. The role
+// is reset too, because it decides what "$user" means in a search path.
 const BOTH_PLACES = `${PLACE}; SET LOCAL role TO DEFAULT; SET LOCAL search_path TO DEFAULT; ${PLACE}`
 
 export interface Candidates {
   /** The names of the schemas to try, in this order. */
   readonly names: readonly string[]
   /**
-   * The schema of the session's current search path, if we prefer the default path's schema to it.
-   * It is used for a warning, and is set only while the application has no rows in the default
-   * path's schema.
+   * The schema that we passed over because only a SET search path leads to it. We warn about it.
+   * Undefined if the application already has rows in the default schema.
    */
   readonly passedOver?: string | undefined
 }
 
 /**
- * Returns the schemas to try. The default search path normally wins over one that was SET on this
- * session. But a pooler may set a path on purpose, and version 0.5 always used the session's path.
- * So the session's schema is used if:
- * - the startup options name it,
- * - processes of the application are using it, or
- * - the application has rows in it, and none in the default path's schema.
+ * Returns the schemas to try. We normally use the default search path, and ignore one that was SET
+ * on this session. But a pooler may set a path on purpose, and version 0.5 always used the
+ * session's path. So we use the session's schema in three cases:
+ * - The startup options name it.
+ * - Running processes of the application use it.
+ * - The application has rows in it, and none in the default schema.
  *
- * It is also the last resort if the role may not use the default path's schema.
+ * We also fall back to it if the role may not use the default schema.
  * @param options the connection's startup options, which a pooler may apply with SET
  */
 export async function candidateSchemas(

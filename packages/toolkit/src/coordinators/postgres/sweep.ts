@@ -2,8 +2,9 @@ import { CLAIM_RETENTION_MS } from '../../leases/store/lease-store.ts'
 import type { Database, Statement } from './database.ts'
 
 /**
- * The app and name of the row that keeps the highest token of all swept leases, so that tokens grow
- * even if the database's clock is set back. No stored name is a lone backslash.
+ * The app and name of a special row in hearsay_leases. It keeps the highest token of all deleted
+ * leases, so that new tokens are higher even if the database's clock is set back. Its name is a
+ * lone backslash, which no lease can have.
  */
 export const TOKEN_FLOOR = "'', chr(92)"
 
