@@ -31,9 +31,9 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {
-    // On a Deno without BroadcastChannel, no release of hearsay has ever been able to start, so
-    // throwing breaks no existing application. On other outdated runtimes a single process works,
-    // so we only warn.
+    // Throwing must not break an application that works today. That is safe on a Deno without
+    // BroadcastChannel, where earlier releases could not start either. On other outdated runtimes a
+    // single process works, so we only warn.
     if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
     settings.logger.warn(problem)
   }
@@ -44,8 +44,8 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   )
   const { cluster, node, started } = startOnRuntime(settings, runtime)
   node.stopping.add(leaving)
-  // Watch for signals and for the exit from now until the node has closed. That includes the time
-  // while it is joining, because peers may already know it then, and the time while it is leaving.
+  // Start watching for signals and the exit now, because peers may know this node before it has
+  // finished joining. Keep watching until it has closed.
   node.closed.add(watchProcessEnd(node, node.use(Shutdown), settings.signals))
   if (!isTest) node.stopping.add(watchOtherThreads(settings.app, settings.logger))
   await started

@@ -45,9 +45,9 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   const leasing = node.use(Leasing)
   const { backend } = leasing
   node.add(new Reachability(node))
-  // Warn when a process of another application contacts us, except if we do not look for peers on
-  // the network. In that case nothing is misconfigured: the other application is just trying to
-  // reach a process that had our port before.
+  // Warn when a process of another application contacts us. Skip the warning if we do not look for
+  // peers on the network, because nothing is misconfigured then. The other application is just
+  // looking for the previous owner of our port.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
     node.membership.otherApps.add((host) => {
       logger.warn(
@@ -55,9 +55,9 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
       )
     })
   }
-  // With a `join` list or function, a new process may not know about this one, so this process has
-  // to search for a successor when it leaves. The other discovery sources list every process, so a
-  // new process finds the leaving ones itself.
+  // A leaving process needs a peer to take over its state. With a `join` list or function, a new
+  // process may not know this one, so we search for it when we leave. Other kinds of discovery list
+  // every process, so the new process finds us.
   if (discovery.by === 'addresses' || discovery.by === 'function') {
     node.add(new SuccessorSearch(node, discovery.by === 'addresses' ? discovery.addresses : []))
   }

@@ -43,8 +43,8 @@ interface Call {
 }
 
 /**
- * The state of this process's calls to one object. It is kept while calls are pending, and
- * afterwards until the object's last known instance ends.
+ * Tracks this process's calls to one object. The router keeps a route while calls are pending.
+ * After that, it keeps the route until the instance that it last called has ended.
  */
 class Route {
   readonly object: ObjectId
@@ -222,9 +222,9 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Whether a call must be rejected because this process is leaving and no other process can open
-   * the object. So that its shutdown can finish, the process then accepts only calls that objects
-   * make, and only while it can still reopen objects itself.
+   * Whether to reject a call so that this process can finish its shutdown. If no other process can
+   * open the object, each new call could make us open it again. We then allow only calls that
+   * objects make, and only while `canReopen` is true.
    */
   private isShutOut(object: ObjectId, isNested: boolean): boolean {
     if (!this.placement.isLast(object)) return false
@@ -312,9 +312,9 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Handles the waiting calls that must not wait for the object to reopen. If the closing instance
-   * still accepts calls from objects, those calls are sent to it. Calls that can never run because
-   * this process is leaving are rejected.
+   * Takes calls out of the queue if waiting would not help them. A closing object may still accept
+   * calls from other objects, so those go to it at once. During a shutdown, calls that can no
+   * longer run are rejected.
    */
   private divertOrReject(route: Route, search: Search): void {
     const { object } = route
@@ -358,8 +358,8 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Handles a leaving process's request to confirm that it may exit. Resolves when we have no call
-   * in flight to that process, and will send it no more.
+   * Before a process exits, it asks its callers whether they are done with it. This answers once we
+   * know that it is leaving, and none of our calls to it is in flight.
    */
   private async untilDoneWith(asking: Asking): Promise<void> {
     const { view, clock } = this.node
@@ -373,10 +373,9 @@ export class ObjectRouter implements Feature {
 }
 
 /**
- * Handles a call that an object's `close` has caused, and that leads back to the same object.
- * Returns a directory entry for the handler that accepts such calls, or undefined for any other
- * call. The entry is marked as over, because the directory does not track it and it must not be
- * reused.
+ * Lets a call from an object's `close` reach that same object. For example, A's `close` calls B,
+ * and B calls A. Returns the entry for A's special handler, or undefined for an ordinary call. The
+ * directory does not track this entry, so we end it at once to prevent its reuse.
  */
 function entryOfOrigin({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
   if (origin?.[0] !== key) return undefined

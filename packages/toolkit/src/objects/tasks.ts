@@ -23,13 +23,13 @@ export class Task {
   readonly origin: Origin | undefined
   isRunning = true
   isStuck = false
-  /** True if the task has run for more than half of `timeoutMs`. */
+  /** Set when this is its object's oldest running task, and has used half of `timeoutMs`. */
   isSlow = false
   /** Called when a call that this task made to an object ends while the task is still running. */
   onAnswer: (() => void) | undefined
   /**
-   * The unanswered calls that this task is known to have made to objects, oldest first. `changedAt`
-   * is when this map last changed.
+   * This task's unanswered calls to objects, oldest first. A call is missing if we could not tell
+   * which task made it.
    */
   private unanswered: Map<Call, ObjectId> | undefined
   private changedAt = 0
@@ -81,20 +81,17 @@ function runOnStack<Result>(task: Task, work: () => Result): Result {
   }
 }
 
-/**
- * Distinguishes nested calls, which objects make, from the calls that the rest of the program
- * makes.
- */
+/** Tells whether a call is nested, meaning that an object's own code made it. */
 export class Tasks {
   /**
-   * Whether tasks are tracked with `AsyncLocalStorage`. Before Node 24, that slows down every
-   * promise in the process. So it is only used when closing depends on it: with concurrent objects,
-   * and while the process leaves.
+   * Whether all new tasks run in `AsyncLocalStorage`. A closing object needs this tracking to
+   * recognize calls from other objects. Before Node 24 it slows down every promise in the process.
+   * So it stays off until a concurrent object type is defined, or the process begins to leave.
    */
   isTracking = false
   /**
-   * While a task runs without `AsyncLocalStorage`, we cannot tell which calls it makes. Until this
-   * time, we then assume that every call comes from an object.
+   * Without `AsyncLocalStorage`, we cannot tell which calls a task makes. While such a task runs,
+   * we guess that every call comes from an object. The guessing stops at this time.
    */
   guessUntil = Number.POSITIVE_INFINITY
   private readonly clock: Clock

@@ -1,7 +1,7 @@
-// Helps to diagnose deadlocks between objects. Unless it is concurrent, an object that awaits a
-// call to another object runs no further calls, so a cycle of such waits only ends with a timeout.
-// Each process lists in its member state which objects its slow objects are waiting for. A caller
-// that times out includes that chain in its error.
+// Helps to diagnose deadlocks between objects. An object that is not concurrent runs one call at a
+// time. If A awaits B and B awaits A, both hang until a call times out. So when an object is slow,
+// its process publishes in its member state which object it has called. A caller that times out
+// follows these entries, and names them in its error.
 
 import { labelOf } from '../common/ids.ts'
 import { fields, flag, text } from '../common/shapes.ts'
@@ -9,8 +9,8 @@ import type { ClusterNode } from '../node/node.ts'
 import type { ObjectId } from './placement.ts'
 
 /**
- * The prefix of the member state entry that holds a `Wait`, followed by the object's key. It is
- * part of the wire format.
+ * A `Wait` is stored in the member state under this prefix plus the slow object's key. The prefix
+ * is part of the wire format.
  */
 export const WAITS = 'object-waits:'
 const LONGEST_CHAIN = 5
@@ -20,7 +20,7 @@ const LONGEST_CHAIN = 5
  * task actually awaits that call.
  */
 export interface Wait {
-  /** Describes the slow task by its method and object. */
+  /** The slow task's name for error messages, which includes its object and method. */
   readonly task: string
   readonly key: string
   readonly label: string
@@ -38,8 +38,8 @@ export function waitFor({ key, name, id }: ObjectId, task: string): Wait {
 }
 
 /**
- * Returns sentences that describe the chain of calls for which an object was waiting, each with a
- * leading space. The result is empty if no wait is known.
+ * Explains a timeout by following unanswered calls from this object: A called B, B called C, and so
+ * on. Returns text to append to the error message, or '' if no such call is known.
  */
 export function explainWaits({ membership, state }: ClusterNode, key: string): string {
   const seen = new Set<string>()

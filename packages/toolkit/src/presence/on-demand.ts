@@ -6,14 +6,13 @@ import { isChange } from '../node/members/member-state-wire.ts'
 import type { ClusterNode } from '../node/node.ts'
 
 /**
- * The prefix of the member state entry which announces that a process tracks keys in a presence.
- * The set of keys that one process tracks in one presence is called a room, and the entry's value
- * is different for each new room.
+ * A process announces that it tracks keys in a presence with a member state entry: this prefix plus
+ * the presence's name. If it stops tracking and starts again, the entry gets a new value.
  */
 const ROOM = 'room:'
 /**
- * The request that fetches a page of the keys that a process tracks in one presence, and subscribes
- * the caller to their changes.
+ * The request that fetches one page of a process's keys in a presence. It also subscribes the
+ * caller to later changes.
  */
 const READ = 'hearsay:presence:read'
 /**
@@ -34,8 +33,9 @@ export interface OnDemandHost {
   /** Whether the memory budget allows storing this key from another process. */
   hasRoom(value: unknown): boolean
   /**
-   * Called when any process starts, updates or ends a `track` call. `by` identifies that call.
-   * `value` is undefined if it has ended, and `former` is undefined if it has just started.
+   * Called when we learn that a `track` call has started, changed or ended, here or in another
+   * process. `by` identifies that call. `value` is undefined if it has ended, and `former` is
+   * undefined if it has just started.
    */
   update(by: string, value: Tracked | undefined, former: Tracked | undefined): void
 }
@@ -50,10 +50,9 @@ interface Room {
 }
 
 /**
- * Implements `onDemand` presence, whose keys are sent only to the processes that have opened that
- * presence. A process keeps the keys that it tracks in each such presence in a separate
- * `MemberState`, called a room. Processes that have not opened the presence learn only which
- * members have a room for it.
+ * Implements the `onDemand` option, which sends tracked keys only to processes that have opened the
+ * presence. For each presence, a process keeps its own keys in a separate `MemberState`, called a
+ * room. The rest of the cluster learns only that the room exists.
  */
 export class OnDemand {
   private readonly node: ClusterNode
@@ -179,8 +178,8 @@ export class OnDemand {
         const page = await node.requests.request(member, READ, [name, after]).catch(() => undefined)
         return isChange(page) ? page : undefined
       },
-      // Nothing to do here. `node.state` detects the restart, and the new process then announces
-      // again that it tracks keys in this presence.
+      // A peer's restart needs no handling here. `node.state` detects it, and the new process
+      // announces its presences again.
       restarted: () => undefined,
       addressOf: () => undefined,
       countMalformed: () => node.countMalformed(),
@@ -195,9 +194,9 @@ export class OnDemand {
   }
 
   /**
-   * Sends a change to a process that has opened the presence. If that fails, we keep telling that
-   * process that it has missed a change, so that it fetches our keys again. The retries stop when
-   * it responds, leaves or fails, or when we track no more keys there.
+   * Sends a change to a process that has opened the presence. If sending fails, we tell that
+   * process to fetch our keys again. We repeat this until it answers or is gone, or until we track
+   * no keys in this presence.
    */
   private async send(
     name: string,

@@ -12,8 +12,8 @@ interface Tracked<Meta> {
   /** The metadata of each `track` call, keyed by its process and call id. */
   readonly metas: Map<string, Meta>
   /**
-   * The metadata that is listed during the grace period, after the key's last `track` call has
-   * ended.
+   * The most recent metadata. `list` shows it during the grace period, when no `track` call is
+   * left.
    */
   last: Meta
 }

@@ -30,8 +30,9 @@ export interface PresenceUpdate {
 /** The handle that `track` returns. Call it, or declare it with `using`, to stop tracking. */
 export type Tracking<Meta = unknown> = Stop & {
   /**
-   * Replaces the metadata of this call. After the tracking has ended, it does nothing.
-   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED; nothing has changed then
+   * Replaces the metadata that was passed to `track`. It does nothing after the tracking has ended.
+   * If it throws, nothing has changed.
+   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   update(meta: Meta): void
 }
@@ -50,7 +51,7 @@ export interface PresenceOptions {
   readonly onDemand?: boolean | undefined
 }
 
-/** A handle for ending or updating a tracked key that was announced to the cluster. */
+/** The handle for one `track` call, which ends it or updates its metadata across the cluster. */
 export interface Announcement<Meta = unknown> {
   readonly end: () => void
   readonly update: (meta: Meta) => void

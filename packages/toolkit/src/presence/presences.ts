@@ -12,9 +12,8 @@ import { type Announcement, Presence, type PresenceOptions } from './presence.ts
 
 const TRACKS = 'tracks:'
 /**
- * The memory check is stricter by this factor for the keys that this process tracks than for those
- * of its peers. When memory runs short, `track` then usually throws here before any peer has to
- * drop a key.
+ * When memory runs short, `track` should throw here before a peer has to drop the key. So the
+ * memory check is this many times stricter for our own keys than for our peers' keys.
  */
 const OWN_WEIGHT = 1.5
 
@@ -98,7 +97,7 @@ export class Presences implements Feature {
     }
   }
 
-  /** @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED */
+  /** @throws HearsayError ERR_CONFIG, ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED */
   private checked(name: string, key: string, meta: unknown, former?: Tracked): Tracked {
     checkTracked(key, meta)
     this.node.checkOpen('no key can be tracked')
@@ -121,9 +120,9 @@ export class Presences implements Feature {
   private hasRoom(name: string, weight: number): boolean {
     const { bytes = 0 } = this.byName.get(name) ?? this.unopened.get(name) ?? {}
     const share = this.node.memory.shares.members
-    // `admit` limits each presence by its own size, which many small presences would never reach.
-    // So pass at least a quarter of the memory that all member state uses, which also limits their
-    // total.
+    // `admit` refuses a presence once it is as large as the remaining free memory. Many small
+    // presences could pass that test until almost no memory is left. To prevent that, treat each
+    // presence as at least a quarter of all member state.
     return share.admit(0, weight * Math.max(bytes, share.bytes / 4))
   }
 

@@ -16,8 +16,8 @@ export function applicationClock(): Clock {
     const source = 'clock' in globalThis.setTimeout ? globalThis.performance : performance
     if (source !== performance) {
       const leadMs = source.now() - real
-      // Add the time by which the fake clock has gained on the real one since we last looked. A
-      // newly installed fake clock started at 0, so all of its time is added.
+      // Jump ahead by as much as the fake clock has gained on the real one since the last call. If
+      // the fake clock is new, add its whole reading, since it started at 0.
       skippedMs += Math.max(0, leadMs - (last?.source === source ? last.leadMs : -real))
       last = { source, leadMs }
     }

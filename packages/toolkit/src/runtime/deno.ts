@@ -55,8 +55,9 @@ export function watchDenoSignals(signals: readonly string[]): void {
     signals.map((signal) => [signal, new Set(isListenedFor(signal) ? [EARLIER] : [])]),
   )
   shared[key] = listeners
-  // On Deno, `process.on` also calls `Deno.addSignalListener`, right after it emits `newListener`.
-  // Do not count those listeners, since `process.listenerCount` already includes them.
+  // On Deno, `process.on` calls `Deno.addSignalListener` internally. We must not count such a
+  // listener, because `process.listenerCount` already does. We recognize it by the `newListener`
+  // event that comes just before.
   const ofProcess = new WeakSet<SignalListener>()
   let announced: string | symbol | undefined
   process.on('newListener', (event: string | symbol) => {
@@ -75,8 +76,9 @@ export function watchDenoSignals(signals: readonly string[]): void {
     const known = listeners.get(signal)
     if (known === undefined || ofProcess.has(listener)) return
     const removed = known.has(listener) ? listener : EARLIER
-    // Keep counting the removed listener until the next microtask. A listener that removes itself
-    // has handled the signal, and our listener must still see that if it runs afterwards.
+    // A listener may handle a signal and remove itself before our own listener runs. We would then
+    // conclude that the application does not handle the signal. So leave a placeholder in the set
+    // until the next microtask.
     const placeholder = (): void => undefined
     if (known.delete(removed)) known.add(placeholder)
     queueMicrotask(() => known.delete(placeholder))
@@ -124,8 +126,8 @@ export function watchDenoExit(exiting: () => void): void {
     if (isUnhandled && isUncaughtError(event)) exiting()
     return isUnhandled
   }
-  // Ignore an `unload` event that comes through `dispatchEvent`. Deno dispatches it that way when
-  // the program has run out of work, and then also emits `exit` on `process`.
+  // When the program runs out of work, Deno sends `unload` through `dispatchEvent`. It also emits
+  // `exit` on `process` in that case, so we need not call `exiting`.
   scope.addEventListener('unload', () => {
     if (!isDispatching) exiting()
   })

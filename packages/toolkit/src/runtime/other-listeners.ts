@@ -7,8 +7,8 @@ export interface Reporter {
 }
 
 /**
- * How long the process waits, after our own shutdown, for the application's other listeners for the
- * same signal. `HURRIED_MS` applies instead when a developer has stopped the process.
+ * The application may have signal listeners of its own. After our shutdown, we wait this long for
+ * them to finish. If a developer is waiting, as after Ctrl-C, we wait only `HURRIED_MS`.
  */
 const WAIT_MS = 5_000
 const HURRIED_MS = 250
@@ -17,9 +17,9 @@ const ADVICE =
   'work in `beforeLeave` or `afterLeave` of shutDownOnSignal.'
 
 /**
- * Coordinates with the other listeners that received the same signal as `shutDownOnSignal`. Each of
- * them shuts something down, and then calls `process.exit`, raises the signal again, or lets the
- * event loop run out of work.
+ * Delays the exit for other signal listeners, which may run a shutdown of their own alongside
+ * `shutDownOnSignal`. Such a listener finishes in one of three ways: it calls `process.exit`,
+ * raises the signal again, or lets the event loop run out of work.
  */
 export class OtherListeners {
   private readonly signal: NodeJS.Signals
@@ -47,8 +47,8 @@ export class OtherListeners {
   }
 
   /**
-   * Whether the process has sent this signal to itself. If so, the signal is recorded as having
-   * arrived.
+   * Call this when a signal arrives. Returns true if the process sent that signal to itself. Each
+   * signal that it sent is reported only once.
    */
   hasRaised(signal: NodeJS.Signals): boolean {
     if (this.pendingOwnSignals === 0 || signal !== this.signal) return false

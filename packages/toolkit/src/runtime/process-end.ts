@@ -46,10 +46,11 @@ const DUPLICATE_MS = 500
 /** The signals that always start a shutdown, even if the application also listens for them. */
 const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
 /**
- * The signals that start a shutdown only if the application does not listen for them. SIGUSR2 is
- * included because nodemon sends it to restart a process. SIGQUIT, SIGALRM and SIGXCPU are left
- * alone: they are meant to kill a hung process, and a listener, which could not run there, would
- * prevent that.
+ * These signals start a shutdown only if the application does not listen for them. nodemon sends
+ * SIGUSR2 to restart a process.
+ *
+ * SIGQUIT, SIGALRM and SIGXCPU are left out on purpose, because they must be able to kill a hung
+ * process. A listener would disable that default action, and could not run itself.
  */
 const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
 const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
@@ -64,10 +65,10 @@ const nodes = new Set<LeavingNode>()
 const signalled = new Map<LeavingNode, Shutdown>()
 
 /**
- * The `globalThis` key of a count of the loaded copies of this module that listen for signals. We
- * need it to decide whether the application has a signal listener of its own. Listeners of other
- * copies are not the application's. Neither are those of the popular package signal-exit, which
- * kills the process only if it is the last listener.
+ * This module may be loaded several times. The copies that listen for signals count themselves
+ * under this `globalThis` key. That way, no copy mistakes another copy's listener for one of the
+ * application's. We also discount the listeners of signal-exit, a package that kills the process
+ * only if no other listener exists.
  */
 const key = Symbol.for('hearsay.signals')
 const shared = globalThis as { [key]?: { copies: number } }
@@ -82,8 +83,8 @@ let ending: Ending | undefined
  * code. That includes `process.exit` and running out of work.
  *
  * On a signal, the node hands over its work and state. If the application does not listen for the
- * signal, we then exit the process. Without any listener Node would exit too, except as PID 1 in a
- * container.
+ * signal, we then exit the process. This matches Node's default behaviour, except that Node ignores
+ * the signal as PID 1 in a container.
  * @returns a function that stops watching
  */
 export function watchProcessEnd(

@@ -22,13 +22,16 @@ interface HeldStreams {
 }
 
 const TRANSFERS_AT_ONCE = 32
-/** The extra time after the deadline for moving the streams that were aborted at the deadline. */
+/**
+ * Streams that still run at the drain deadline are aborted. We allow this much extra time to move
+ * them to another process.
+ */
 const LAST_TRANSFERS_MS = 1_000
 const COPY_MS = 10_000
 
 /**
- * Moves each stream of a leaving process to another process once the stream has finished. Producers
- * may run until the deadline.
+ * Moves a leaving process's streams to other processes. A stream can move only after it has ended,
+ * so running producers get until the deadline and are then aborted.
  */
 export async function handOverStreams(
   node: ClusterNode,

@@ -51,21 +51,21 @@ export const streamLimits = {
   /** The memory that each chunk uses in addition to its data. */
   chunkOverheadBytes: 64,
   /**
-   * A stream up to this size never fails with ERR_TOO_LARGE for its total size, however small the
-   * heap is. A leaving process sends such a stream to another process in one request, where
-   * escaping can double its size.
+   * The size up to which a stream counts as small. However small the heap is, such a stream never
+   * fails with ERR_TOO_LARGE for its total size. A leaving process hands it over in a single
+   * request, so it must fit even if escaping doubles its size.
    */
   smallStreamBytes: 8 * 1024 * 1024,
   /**
-   * The maximum memory of one stream that is larger than `smallStreamBytes`. The maximum is lower
-   * if this exceeds half of the memory budget for streams.
+   * A stream larger than `smallStreamBytes` may use this much memory, but never more than half of
+   * the memory budget for streams.
    */
   streamBytes: 64 * 1024 * 1024,
   streams: 10_000,
   /**
-   * The maximum number of calls and readers that wait for a reply, so that the connections between
-   * processes have room for other requests. A single stream may use only half of what the other
-   * streams leave of this number.
+   * How many calls and readers may wait for a reply at once. The limit leaves room for other
+   * requests on the connections between processes. One stream may take only half of the available
+   * places: if other streams use 4,000, it gets 3,000.
    */
   waiting: 10_000,
 } as const
@@ -97,7 +97,7 @@ export interface StreamId {
 
 export interface Pull extends StreamId {
   readonly from: number
-  /** The page ends with the chunk that brings it to this size. Default: `PAGE_BYTES`. */
+  /** The holder stops adding chunks once the page has reached this size. Default: `PAGE_BYTES`. */
   readonly maxBytes?: number
 }
 

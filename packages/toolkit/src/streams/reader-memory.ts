@@ -5,8 +5,8 @@ import { type Chunk, memoryOf, type Page } from './protocol.ts'
 import { SMALL_PAGE_BYTES } from './pulls.ts'
 
 /**
- * Unread chunks may use this fraction of the memory that other uses leave free in the budget for
- * waiting calls.
+ * Unread chunks share a memory budget with waiting calls. They may take this fraction of the memory
+ * that the calls leave free.
  */
 const UNREAD_SHARE = 1 / 4
 
@@ -25,16 +25,16 @@ interface UnreadChunks {
 export interface ReaderUsage {
   unread?: UnreadChunks | undefined
   /**
-   * The memory reserved for the chunk that the application is processing, since each reader decodes
-   * its own copy.
+   * Each reader decodes its own copy of a chunk. This reserves the memory for that copy while the
+   * application processes it.
    */
   copy?: Wait | undefined
 }
 
 /**
- * Accounts for the memory that stream readers hold. Unread chunks can be pulled again, so the
- * oldest are evicted to make room for new ones, and slow readers do not cause other calls to be
- * refused.
+ * Accounts for the memory that stream readers hold. Slow readers must not fill the budget, or other
+ * calls would be refused. When memory is short, we evict the oldest unread chunks, and their
+ * readers pull them again later.
  */
 export class ReaderMemory {
   private readonly share: Share

@@ -2,9 +2,9 @@ import { detached } from '@hearsay/memberlist/internal'
 import type { Slices } from '../node/load/slices.ts'
 
 /**
- * Iterates over the source that a producer has returned, and yields to the event loop when the time
- * slice for application code is used up. It closes the source as soon as the signal aborts. A plain
- * loop would close it only after its next chunk, which may never come.
+ * Iterates over a producer's chunks, and closes the source as soon as the signal aborts. A plain
+ * loop would first wait for the next chunk, which may never come. The iteration also yields to the
+ * event loop whenever the application's time slice is used up.
  * @throws TypeError
  */
 export function chunksOf(

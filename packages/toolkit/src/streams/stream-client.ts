@@ -49,9 +49,7 @@ export interface Holder {
   readonly generation: string
 }
 
-/**
- * A process that has confirmed that it has a stream, with the stream's current number of chunks.
- */
+/** A process that has confirmed holding a stream. `count` is the number of chunks so far. */
 export type FoundStream = Holder & Cursor
 
 /**
@@ -64,13 +62,16 @@ interface PulledPage extends Omit<Page, 'chunks'> {
   readonly count: number
 }
 
-/** How long a call waits for the reply of a process that is not known to have the stream. */
+/**
+ * The timeout for requests that may go unanswered: asking all processes for a stream, and telling
+ * former holders to drop it.
+ */
 export const PATIENCE_MS = 500
 const FIND_MS = 10_000
 const RETRY_MS = 100
 /**
- * The pause before a reader retries after an overload: the other process refused the pull, as it
- * may after a stall, or this process had no memory for the chunk.
+ * How long a reader pauses before it retries after an overload. Either process may be overloaded.
+ * The holder may refuse a pull after a stall, or we may lack the memory for a chunk.
  */
 const REFUSED_MS = 500
 const MOST_FAILED_PULLS = 3

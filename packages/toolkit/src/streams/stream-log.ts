@@ -26,8 +26,8 @@ export class StreamLog implements StreamId {
   readonly keepMs: number
   readonly chunks: Chunk[] = []
   /**
-   * The size that counts against the limit for one stream. `memoryBytes` is the size that counts
-   * against the memory budget.
+   * The encoded size of the chunks, plus a fixed overhead for each. It decides whether the stream
+   * counts as small. The memory limits use `memoryBytes` instead.
    */
   bytes = 0
   memoryBytes = LOG_BYTES

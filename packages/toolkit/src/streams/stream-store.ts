@@ -173,9 +173,9 @@ export class StreamStore implements Feature {
   }
 
   /**
-   * Whether there is room for another stream. The running streams will grow, so the average size of
-   * a finished stream is set aside for each of them. That amount is capped at the memory already in
-   * use, so it causes a refusal only once about half of the budget is used.
+   * Whether there is room for another stream. Running streams will grow, so we set aside an average
+   * stream's size for each of them. This reserve is only a guess, so it never exceeds the memory
+   * actually in use. It therefore refuses nothing until the budget is about half full.
    */
   private hasRoom(key: string, bytes: number): boolean {
     const { share, logs } = this

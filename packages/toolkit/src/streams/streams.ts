@@ -61,7 +61,7 @@ export interface Streams<Data> {
   /**
    * Runs the producer in this process, and resolves once readers can find the stream. The new
    * stream replaces any earlier stream with the same id.
-   * @throws HearsayError ERR_NAME, ERR_OVERLOAD, ERR_CLOSED
+   * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_OVERLOAD, ERR_CLOSED
    */
   start(id: string, produce: Producer<Data> | WebProducer<Data>): Promise<void>
   /**

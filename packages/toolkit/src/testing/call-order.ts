@@ -32,8 +32,9 @@ export class CallOrder {
       leave: ordered,
       topic: this.onResult({ subscribe: announce, publish: ordered }),
       limiter: this.onResult({ take: ordered }),
-      // Unlike other calls, a write does not wait for earlier handlers and subscriptions to spread.
-      // Its own process must be able to read the value right after the call.
+      // A write must start at once, so that this process can read the value right after the call.
+      // Unlike the calls above, it does not wait until the peers know of new handlers and
+      // subscriptions.
       map: this.onResult({ set: delivered, delete: delivered }),
     })
   }

@@ -131,9 +131,9 @@ class VirtualTestNetwork implements TestNetwork {
   }
 
   crash(cluster: Cluster): void {
-    // We cannot kill the application's code, which runs inside the test. So cut the process off
-    // from the network first, and then stop its node, which aborts its signals without notifying
-    // the peers.
+    // The application's code runs inside the test, so we cannot kill it. Instead we stop the node,
+    // which aborts the application's AbortSignals. The process goes off the network first, so that
+    // its peers get no goodbye.
     const { machine, runtime, node } = this.find(cluster)
     machine.endProcess()
     runtime.setActivity('stopped')

@@ -1,8 +1,7 @@
 import type { Share } from '../node/load/memory.ts'
 
 /**
- * The memory overhead of a decoded message. Its data is estimated as a multiple of its size on the
- * wire.
+ * A decoded message is assumed to need this many bytes, plus a multiple of its size on the wire.
  */
 const MESSAGE_BYTES = 128
 const DECODED_FACTOR = 3

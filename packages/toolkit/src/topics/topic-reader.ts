@@ -7,7 +7,9 @@ export interface ReaderHost {
   readonly share: Share
   /** For each running `for await` loop, the function that ends it. */
   readonly readers: Set<() => void>
-  /** Resolves when the next time slice begins. No message is delivered until then. */
+  /**
+   * Resolves when the next time slice begins. The application's topics get no messages until then.
+   */
   nextSlice(): Promise<void>
   warn(text: string): void
 }
@@ -25,8 +27,8 @@ type Missed = (gap: { readonly from: string; readonly reason: 'missed' }) => voi
 /** How many messages may wait for a slow loop. */
 const MAX_WAITING = 10_000
 /**
- * Once this many messages are waiting for a loop, delivery pauses after each batch to let promises
- * run. A loop that is fast enough can then catch up.
+ * A `for await` loop counts as behind when it has this many unread messages. Delivery then pauses
+ * after each batch to let promises run, so that a fast loop can catch up.
  */
 const BEHIND = 1_000
 const BEHIND_BYTES = 1024 * 1024

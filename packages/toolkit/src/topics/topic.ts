@@ -81,8 +81,8 @@ export class Topic<Data> {
   // The emitters and the loop queue are created on demand, since a process may have a topic for
   // each of its users.
   /**
-   * The message listeners. The emitter exists only while the topic is subscribed, since the memory
-   * budget counts only subscribed topics.
+   * The message listeners. We drop the emitter with its last listener, because the memory budget
+   * does not account for unsubscribed topics.
    */
   private listeners:
     | Emitter<[data: Data, delivery: Delivery, headers: string | undefined, bytes: number]>
@@ -203,8 +203,8 @@ export class Topic<Data> {
       }
       return trace(channels.deliver, context, () => {
         const result = listener(data, delivery, bytes)
-        // Return only real promises. Awaiting another thenable could run a lazy query, which would
-        // not run without tracing.
+        // Tracing awaits the result, so return only real promises. Another thenable may be a lazy
+        // database query, and tracing must not cause it to run.
         return result instanceof Promise ? result : undefined
       })
     })
@@ -227,8 +227,8 @@ export class Topic<Data> {
   }
 
   /**
-   * @internal Like `on('gap')`, for a listener that does not recover the lost messages. With only
-   * such listeners, the topic still reports the gap as unhandled.
+   * @internal Adds a gap listener that only observes. Unlike `on('gap')`, it does not count as
+   * handling the gap, so it does not suppress the warning.
    */
   onGapQuietly(listener: (gap: Gap) => unknown): Stop {
     this.quietGaps ??= this.gapEmitter()

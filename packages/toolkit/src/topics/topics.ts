@@ -86,8 +86,9 @@ export class Topics implements Feature {
   }
 
   /**
-   * Warns about an unhandled gap on an adapter's topic. The application can listen for gaps on its
-   * own topics, but not on an adapter's topics.
+   * Warns about an unhandled gap, but only on an adapter's topic. The application cannot listen for
+   * gaps there, so it would not learn of the loss otherwise. On its own topics it can use the `gap`
+   * event.
    */
   private onUnhandledGap(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node

@@ -14,26 +14,25 @@ import type { AddressOutcome, JoinReport } from './messages.ts'
 /** How many ports after the default one are tried on a host that was listed without a port. */
 const FALLBACK_PORTS = 15
 /**
- * The timeout for joining the ports after the default one. It is short, because a firewall may
- * silently drop connections to those ports.
+ * How long we wait for answers when we scan a host's fallback ports. The wait is short, because a
+ * firewall may silently drop connections to those ports.
  */
 const FALLBACK_TIMEOUT_MS = 2_000
 /**
- * How long we remember a successful join of an address. Discovery may list a member under an
- * address that the member does not advertise, so that we cannot recognize it as a known member. We
- * then join that address only this often, unless we have no peers.
+ * How long we remember that we have joined an address. Discovery may list a member under a
+ * different address than the member advertises. Without this memory, we would join it again after
+ * every lookup. A process without peers ignores the memory.
  *
- * This is also the interval at which we retry the ports after the default one on a host.
+ * This is also the pause between two scans of a host's fallback ports.
  */
 const REJOIN_MS = 30_000
 /**
- * If a host has no known member and refuses connections to the default port, we try the following
- * ports too. For this long after the first such attempt, we do so each time discovery lists the
- * host, because a short outage may be the cause. After that, a process that has peers tries those
- * ports only once per `REJOIN_MS` on each host.
+ * A process with peers scans a host's fallback ports only once per `REJOIN_MS`. That limit starts
+ * this long after its first such scan. Until then it may scan after every lookup, because a short
+ * outage may have hidden a process.
  */
 const EAGER_MS = 10_000
-/** An address that refuses TCP connections gets this many UDP pings, `PING_MS` apart. */
+/** The maximum number of UDP pings to an address that refuses TCP. They are `PING_MS` apart. */
 const PINGS = 4
 const PING_MS = 100
 /**
@@ -47,9 +46,9 @@ const ANSWER_MS = 3_000
  */
 const CUT_OFF: readonly unknown[] = ['empty', 'ECONNRESET', 'EPIPE']
 /**
- * How long the gossip member keeps an address from discovery as a seed, which is the time of three
- * lookups. If the process at a seed address exits, the gossip member keeps trying that address
- * without waiting for the next lookup.
+ * How long the gossip member keeps a discovered address as a seed. It covers three lookups. If the
+ * process at a seed exits, the gossip member retries the address without waiting for the next
+ * lookup.
  */
 const LISTED_MS = 15_000
 
@@ -67,7 +66,7 @@ export class AddressJoiner {
   private readonly joining = new Map<string, Promise<AddressOutcome>>()
   /** The outcomes of recent successful joins, by address. Each is kept for `REJOIN_MS`. */
   private readonly reached = new Map<string, AddressOutcome>()
-  /** The hosts on which the ports after the default one were tried within `REJOIN_MS`. */
+  /** The hosts whose fallback ports we must not scan again yet. Each stays here for `REJOIN_MS`. */
   private readonly searched = new Set<string>()
   /** The addresses that have answered on UDP within `ANSWER_MS`. */
   private readonly running = new Map<string, CancelTimer>()
@@ -93,14 +92,14 @@ export class AddressJoiner {
     const targets = await shared(this.resolving, addresses.join(), () =>
       list.internal.resolve(addresses),
     )
-    // Do not keep an address as a seed if it is on this machine and comes from a registry (the
-    // temporary folder or a coordinator). The gossip member would keep trying it after its process
-    // has exited, when any other program may have bound the port.
+    // A registry (the temporary folder or a coordinator) may list addresses on this machine. Do not
+    // keep those as seeds. The gossip member retries a seed after its process exits, and an
+    // unrelated program may have taken the port by then.
     const isSeed = ({ resolved }: JoinOutcome): boolean =>
       !(this.hasRegistry && resolved !== undefined && this.isHere(resolved.host))
     list.internal.addSeeds(targets.filter(isSeed), LISTED_MS)
-    // In the first call, also join the members that we already know because they contacted us. Only
-    // a join of our own detects that another process has our name.
+    // Normally we skip known members, but not in the first call. They may have joined us, and we
+    // only detect a name conflict when we join them.
     const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
     this.isFirstRound = false
     const known = new Set(others.map(({ host, port }) => endpointText(host, port)))
@@ -143,8 +142,8 @@ export class AddressJoiner {
   }
 
   /**
-   * Joins an address from discovery. If the TCP connection is refused, pings the address by UDP to
-   * check whether a process is there anyway. A service mesh routes all outgoing TCP through a
+   * Joins an address from discovery. If another machine refuses the TCP connection, a UDP ping
+   * checks whether a process is there anyway. A service mesh routes all outgoing TCP through a
    * sidecar, which may start after this process and refuse connections until then. UDP bypasses the
    * sidecar.
    */
@@ -193,10 +192,9 @@ export class AddressJoiner {
   }
 
   /**
-   * Decides whether to try the ports after the default one on a host, and records the attempt. This
-   * is for a process that already has peers. Those may all be workers on its own machine, so a host
-   * without a known member may still run processes on other ports. Usually it does not, so these
-   * attempts are rate-limited.
+   * Decides whether to scan a host's fallback ports although we already have peers, and records the
+   * scan. Our peers may all be workers on our own machine, so we may still be missing the processes
+   * on that host. Most scans find nothing, so they are rate-limited.
    */
   private admitPortSearch(host: string): boolean {
     const hasMember = this.list.members.some((each) => each.host === host)
@@ -209,8 +207,9 @@ export class AddressJoiner {
   }
 
   /**
-   * Tries the ports after the default port. After `pm2 reload` no process has the default port,
-   * because the old process still held it when the new one started.
+   * Scans the fallback ports, which are the ports just above the default port. After `pm2 reload`
+   * no process has the default port, because the old process still held it when the new one
+   * started.
    */
   private async joinFallbackPorts(host: string): Promise<AddressOutcome | undefined> {
     let found: AddressOutcome | undefined

@@ -26,14 +26,14 @@ import { answerNotices, sendNotice } from './notices.ts'
 
 const LEAVE_MS = 1_000
 /**
- * How long we wait at most for the last messages of the links to be sent, before we announce our
- * leave by gossip. The peers should receive those messages first.
+ * A leaving process first sends the data that is still queued on its links. Peers should get that
+ * data before they learn of the leave, so the announcement waits up to this long.
  */
 const HEAD_START_MS = 250
 /**
- * When gossip reports a failure early, a countdown confirms it later. The countdown runs in steps
- * of this length instead of as one timer. If this process is paused, only one step passes, and the
- * member still has time to come back.
+ * A failure report may be a false alarm, so we give the member some time to come back. We count
+ * that time down in steps of this length. With a single timer, a pause of our own process could use
+ * up all of it.
  */
 const COUNTDOWN_STEP_MS = 500
 /**
@@ -74,8 +74,8 @@ export class MemberHost {
   private list: Memberlist | undefined
   private joiner: AddressJoiner | undefined
   /**
-   * The countdowns that confirm early failure reports, by member name. A countdown is cancelled if
-   * its member comes back.
+   * The timers that give failed members time to come back, by member name. They run when a failure
+   * report may be a false alarm.
    */
   private readonly countdowns = new Map<string, CancelTimer>()
   private linkPort = 0
@@ -246,8 +246,8 @@ export class MemberHost {
 
   private announce(): void {
     const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck, ...this.store }
-    // Announce that this process keeps a replica of the maps. A gossip member that the caller
-    // created announces that itself, if it has a replica.
+    // `map: true` tells the peers that this process keeps a replica of the maps. If the caller
+    // supplied the gossip member, that member sets the flag itself when it has a replica.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
 }

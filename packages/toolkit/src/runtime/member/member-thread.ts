@@ -11,9 +11,9 @@ export interface MemberThread {
   leaveNow(withinMs: number, message: Leave): void
   stop(): Promise<void>
   /**
-   * Whether the gossip thread has received a notice that we are missing another process's map
-   * writes, and the main thread has not read it yet. This can be true after the main thread was
-   * blocked, because it may then process socket data before the gossip thread's messages.
+   * Whether the gossip thread has posted a `notice` that the main thread has not read yet. A notice
+   * means that we are missing another process's map writes. After being blocked, the main thread
+   * may read its sockets before it reads the gossip thread's messages.
    */
   hasUnreadNotice?(): boolean
 }
@@ -31,9 +31,9 @@ const TICK_MS = 1_000
 const GIVE_UP_MS = 500
 
 /**
- * The worker's entry code, which runs the program text as a CommonJS module that requires only
- * Node's built-in modules. This uses 4 MiB less than a `data:` URL and, unlike `new Function`,
- * works where code generation is disallowed.
+ * The worker's entry code. It runs the program text as a CommonJS module, which may require only
+ * Node's built-in modules. A `data:` URL would use 4 MiB more, and `new Function` fails where code
+ * generation is disallowed.
  */
 const LOADER = `
   const load = (name) => process.getBuiltinModule(name)

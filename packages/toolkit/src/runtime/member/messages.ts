@@ -10,9 +10,8 @@ import type { AddressedTail, Handshakes } from '@hearsay/memberlist/links'
  */
 export const STUCK_MS = 2_000
 /**
- * How long a leaving process waits for replies when it searches for a process that can take over
- * its state. It can be short, because a host with nothing on the port refuses the connection
- * immediately.
+ * A leaving process may search for a peer to take over its state, and waits this long for replies.
+ * A short wait is enough, because a closed port refuses the connection immediately.
  */
 export const SEARCH_MS = 600
 /** How often the main thread sends a heartbeat to the member's thread. */
@@ -26,8 +25,9 @@ export const StoreUse = {
   /** The member runs a release before 0.5, which announces its store only in its member state. */
   unknown: 0,
   /**
-   * No process has to wait for this member before it grants leases. Either the member makes no
-   * lease decisions, or it uses a coordinator and has registered all of its leases with its peers.
+   * Other processes can grant leases without waiting for this member. That holds if it makes no
+   * lease decisions. It also holds if it uses a coordinator, but has registered all its leases with
+   * its peers.
    */
   harmless: 1,
   peers: 2,
@@ -38,8 +38,8 @@ export const StoreUse = {
    */
   peersWithClaims: 3,
   /**
-   * The member uses only a coordinator. The values from here up to `highest` also encode its lease
-   * duration: the value n means at most 2ⁿ⁻¹ seconds.
+   * The member uses only a coordinator. This is the first value of a range that ends at `highest`.
+   * Each value also announces a maximum lease duration: 4 means 8 s, 5 means 16 s, and so on.
    */
   coordinator: 4,
   highest: 15,
@@ -59,8 +59,8 @@ export function coordinatorUse(leaseMs: number): number {
 }
 
 /**
- * Returns the longest lease duration that a `StoreUse` value of `coordinator` or higher can stand
- * for.
+ * Decodes the maximum lease duration from a `StoreUse` value. The value must be `coordinator` or
+ * higher.
  */
 export function announcedLeaseMs(storeUse: number): number {
   return 2 ** (storeUse - 1) * 1_000
@@ -118,8 +118,8 @@ export interface PlainMember {
   /** The lease store that the member relies on. See `StoreUse`. */
   readonly storeUse: number
   /**
-   * A hash of the id of the lease store in the member's coordinator. It shows whether two members
-   * use the same store.
+   * Shows whether two members use the same lease store in a coordinator. It is a hash of the
+   * store's id.
    */
   readonly storeTag: number | undefined
 }
@@ -222,16 +222,14 @@ export type FromMember =
       readonly report: JoinReport
     }
   | { readonly type: 'warning'; readonly text: string }
-  /** A process at this host has contacted us, but belongs to another application. */
+  /** A process of another application has contacted us from `host`. */
   | { readonly type: 'other-app'; readonly host: string | undefined }
   /**
-   * The process `from` is releasing a lease, and we have not confirmed its map writes yet. We must
-   * fetch them before we work under any lease.
+   * The process `from` is releasing a lease, and we have not confirmed its map writes yet. We might
+   * be the next holder, so we must fetch those writes before we work under any lease.
    */
   | { readonly type: 'notice'; readonly from: string }
-  /**
-   * Another process has acknowledged our `notify` packet, which told it to fetch our map writes.
-   */
+  /** A peer has acknowledged our notice, which asked it to fetch our map writes. */
   | { readonly type: 'noted'; readonly id: string }
   /** A goodbye packet has arrived, which says that the process `from` is leaving. */
   | {

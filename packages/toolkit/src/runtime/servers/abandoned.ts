@@ -8,8 +8,9 @@ interface Handler {
 }
 
 /**
- * How long we wait for a handler whose client disconnected while the request was still arriving or
- * the response was being streamed. Such a handler often stops without ending the response.
+ * If a client disconnects during an upload or a streamed response, its handler often stops without
+ * ending the response. So a shutdown waits for such a handler at most this long after the
+ * disconnect.
  */
 const STREAMING_MS = 5_000
 const MAX_HANDLERS = 1_000

@@ -128,8 +128,8 @@ export class Connections {
   }
 
   /**
-   * Tracks the handler of an HTTP/2 request if the client aborts. This needs the compatibility
-   * API's request and response, because only they let us see when the handler finishes.
+   * Lets a shutdown wait for an HTTP/2 handler whose client has aborted the request. This works
+   * only with Node's compatibility API. A raw stream does not show when its handler finishes.
    */
   addHttp2Request(request: Http2ServerRequest, response: Http2ServerResponse): void {
     const exchange = this.streams.get(request.stream)
@@ -191,8 +191,8 @@ export class Connections {
     // Ignore a request that the shutdown itself has cut off, because a warning about it was already
     // logged.
     if (this.isEnded) return
-    // Skip event streams, long polls and piped responses. A pipe stops when its client disconnects,
-    // and never ends the response.
+    // A shutdown need not wait for these handlers. Event streams and long polls may never end. A
+    // pipe stops when its client disconnects, but never ends the response.
     if (isSubscription(exchange) || response.listenerCount('unpipe') > 0) return
     this.abandoned.add(nameOf(exchange), response, isReceived && !response.headersSent)
   }

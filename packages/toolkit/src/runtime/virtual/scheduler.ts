@@ -12,8 +12,7 @@ const QUIET_MS = 2
  */
 const LONGEST_SETTLE_MS = 250
 /**
- * On a network with extra latency, the time limit of `settle` is extended by this many times the
- * one-way latency.
+ * On a slow network, `settle` needs a longer time limit. It gets time for this many one-way trips.
  */
 const LONGEST_SETTLE_TRIPS = 12
 /**
@@ -57,7 +56,9 @@ export class Scheduler {
     this.wake()
   }
 
-  /** Keeps time moving until the returned function is called, which must happen only once. */
+  /**
+   * Keeps virtual time moving until the returned function is called. Call that function only once.
+   */
   hold(): () => void {
     this.holds++
     this.wake()
