@@ -230,7 +230,7 @@ function timeOf(record: unknown): number {
   return isRunRecord(record) ? record.scheduledAt : Number.NEGATIVE_INFINITY
 }
 
-/** Checks the shape of a record, because any other member may have written it. */
+/** Checks the shape of a record, because an agent's client can write any value to any key. */
 function isRunRecord(value: unknown): value is RunRecord {
   const {
     job,
