@@ -1,4 +1,4 @@
-// The protocol without sockets or timers, for the simulator. This entry point is not public.
+// The protocol without sockets or timers, for simulations. This entry point is not public.
 
 export {
   ALIVE,

@@ -11,8 +11,8 @@ export const errorCodes = [
   'ERR_KEY',
   /**
    * An address cannot be used: it is malformed, does not resolve, or lacks the name that
-   * `requireNodeNames` demands. A join that the application did not ask for also fails with this
-   * code if another cluster is at the address, or if its member has left a Serf cluster.
+   * `requireNodeNames` demands. An automatic rejoin also fails with this code if the address now
+   * belongs to another cluster, or to a member that has left the Serf cluster.
    */
   'ERR_ADDRESS',
   /** The address to bind to is already in use. */

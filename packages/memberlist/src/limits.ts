@@ -44,8 +44,8 @@ export const limits = {
    */
   streamBytes: 128 * 1024 * 1024,
   /**
-   * This many streams from the hosts of known members count as a single stream towards
-   * `maxStreams`. The first few open streams each count in full.
+   * A stream from a known member's host counts as only a fraction towards `maxStreams`: this many
+   * such streams count as one. The first few open streams count in full, whatever their host.
    */
   streamsPerPlace: 16,
   /**
@@ -105,14 +105,14 @@ export const limits = {
   /** How many `ping` calls may wait for an answer. Further calls fail with ERR_OVERLOAD. */
   pingsUnderWay: 4_096,
   /**
-   * The maximum number of user messages to one member that are queued or in progress on streams.
-   * All members together share twice this many slots. A message fails with ERR_OVERLOAD if its
-   * recipient already holds as many slots as are still free.
+   * The maximum number of unfinished user messages on streams to one member. The maximum for all
+   * members together is twice this number. While messages to other members use part of that total,
+   * one member may use only half of the rest. Further messages fail with ERR_OVERLOAD.
    */
   userStreams: 1_024,
   /**
-   * A growing backlog of user messages to one member raises the number of concurrent streams to it
-   * up to this limit. A distant member may get more (see `distantStreams`). Further messages wait.
+   * When user messages to one member pile up, we open more streams to it, up to this many at a
+   * time. A distant member may get more (see `distantStreams`). Further messages wait.
    */
   backlogStreams: 128,
   /**
@@ -137,8 +137,8 @@ export const limits = {
    */
   reconnectTargets: 1_024,
   /**
-   * How many pairs of a warning code and a peer have their own rate limit for warnings. Further
-   * pairs share one limit.
+   * Warnings are rate-limited separately for each combination of warning code and peer. This is the
+   * maximum number of combinations that we track. Further combinations share one rate limit.
    */
   warnedPeers: 1_024,
 } as const

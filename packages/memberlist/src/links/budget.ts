@@ -1,8 +1,6 @@
 import type { LinkLimits } from './limits.ts'
 
-/**
- * A memory budget: an amount of memory that the process has set aside for one purpose of the links.
- */
+/** An amount of memory that the links may use for one purpose, such as the message log. */
 export interface Budget {
   /** The total size of the budget. */
   readonly maxBytes: number

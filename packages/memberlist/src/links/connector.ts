@@ -9,16 +9,15 @@ import { Connection, type DialAttempt, Link, Peer } from './link.ts'
  */
 const VERSION = 5
 /**
- * If two members dial each other at once, the dial of the member with the smaller name has priority
- * for this long after its first attempt. See `isOurTurn` for the cases in which it keeps priority
- * longer.
+ * If two members dial each other at once, the member with the smaller name has priority. It loses
+ * that priority once it has waited this long for an answer. See `isOurTurn` for the exceptions.
  */
 const OUR_TURN_MS = 1_000
 /** If the periodic check runs this late, we assume that our thread was blocked. */
 const BLOCKED_MS = 100
 /**
- * Connecting, TLS and the link's handshake together need fewer event loop turns than this. It
- * limits how often a dial's timeout is restarted after our thread was blocked.
+ * A dial needs fewer event loop turns than this, including TLS and the link's handshake. We restart
+ * a dial's timeout whenever our thread was blocked, but only until this many blocks have occurred.
  */
 const DIAL_STEPS = 7
 /**
@@ -78,16 +77,18 @@ export interface ConnectorHooks {
  * a dead process could replace the link to its successor. When both sides dial at once, the one
  * with the smaller name wins. The connection that opens closes all others to the same peer.
  *
- * If a link is overdue, which means that a probe on it went unanswered, we dial a second
- * connection. That replaces the link only if the peer answers on it while the old link stays
- * silent. A peer whose thread was merely blocked answers on both.
+ * If a probe on a link goes unanswered, we dial a second connection. It replaces the link only if
+ * the peer answers on it while the old link stays silent. A peer whose thread was merely blocked
+ * answers on both.
  *
- * A busy process, whose event loop is blocked for long stretches, reads only one reply between two
- * blocks. A link to it therefore takes several blocks to open, and the peer's dial may time out
- * first, after 5 s. The busy process's own dial gets more time: its timeout restarts after each of
- * up to six blocks, and it keeps priority if that process has the smaller name. Once the peer has
- * received the connection's first bytes (the preamble), it waits a minute for TLS, and another
- * minute for the greeting.
+ * A process whose event loop is often blocked needs a long time for a handshake, because each step
+ * waits for a block to end. A peer's dial to such a busy process may time out, after 5 s. So we
+ * give the busy process's own dial more time:
+ *
+ * - Its timeout restarts after each block, up to six times.
+ * - If the busy process has the smaller name, its dial keeps priority over the peer's dial.
+ * - Once the connection's first bytes have arrived, the peer waits a minute for TLS, and another
+ *   minute for the greeting.
  */
 export class Connector {
   readonly peers = new Map<string, Peer>()
@@ -339,9 +340,9 @@ export class Connector {
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {
-    // Do not open a link to a process that has already sent `bye`, as can happen if this connection
-    // was in its handshake at that time. The `bye` made us forget which of the peer's messages we
-    // have, so the peer would send its whole message log again.
+    // The peer's process may have sent `bye` while this connection was in its handshake. Do not
+    // open a link to it then. On `bye` we forgot which of its messages we have, so it would send
+    // its whole message log again.
     if (connection.instanceId === peer.departedInstanceId) {
       this.close(now, connection)
       return

@@ -1,9 +1,10 @@
 /** The limits of the links, and what happens when each is reached. Times are in milliseconds. */
 export const linkLimits = {
   /**
-   * The size and age up to which a publisher's log keeps messages, to resend them after an outage.
-   * The oldest entry is dropped first, and the newest always stays. Entries that a linked peer has
-   * not been sent yet are limited only by the memory budget.
+   * A publisher keeps its messages in a log, to resend them after an outage. These two limits cap
+   * the log's size and the age of its entries. The oldest entry is dropped first, and the newest
+   * always stays. If a linked peer is still waiting for an entry, we drop it only when the memory
+   * budget runs out.
    */
   logBytes: 16 * 1024 * 1024,
   logMs: 30_000,
@@ -24,7 +25,8 @@ export const linkLimits = {
   /** The maximum size of a published message. A larger one is refused with ERR_TOO_LARGE. */
   publicationBytes: 16 * 1024 * 1024,
   /**
-   * The maximum size of a frame, with its type but without headers. A larger one closes the link.
+   * The maximum size of a frame, without its length prefix. A larger one closes the link. A frame
+   * that is sent in parts has extra room for headers.
    */
   frameBytes: 16 * 1024 * 1024 + 1024,
   /** The maximum size of a message's or request's headers. More is refused with ERR_TOO_LARGE. */
@@ -78,8 +80,8 @@ export const linkLimits = {
   forgottenPeers: 1_024,
   /**
    * When memory is short, we drop a peer's subscriptions to topics on which we have never
-   * published. If we later publish on a new topic, the peer may have subscribed to it. So after
-   * this delay we reopen the link, which makes the peer announce its subscriptions again.
+   * published. If we later publish on a new topic, we cannot tell whether that peer wants it. So we
+   * reopen the link after this delay, and the peer announces its subscriptions again.
    */
   announceAgainMs: 10_000,
   /**
@@ -106,8 +108,8 @@ export const linkLimits = {
   /** A peer that has not answered a probe or a dial for this long counts as lost. */
   unansweredMs: 3_000,
   /**
-   * We warn about a peer that has been unreachable for this long, or for `silenceMs` if the peer
-   * closed the last link itself.
+   * We warn once a peer has been unreachable for this long. If the peer closed the link itself, it
+   * has probably crashed, so we wait for `silenceMs` instead.
    */
   reportMs: 8_000,
   /**
@@ -164,9 +166,11 @@ export const linkLimits = {
    */
   inFlightRequests: 16_384,
   /**
-   * The maximum total size of the requests in flight to one peer, which a request's `headroom`
-   * multiplies. Further requests are refused. If a peer leaves more than this many bytes of our
-   * responses unread, its link is closed.
+   * The maximum total size of the requests in flight to one peer. Further requests are refused. A
+   * request's `headroom` multiplies this limit.
+   *
+   * The limit also applies to a link's queues of large frames. We check them after sending a binary
+   * or large response, and close the link if they hold more than this.
    */
   inFlightBytes: 64 * 1024 * 1024,
   /**

@@ -33,13 +33,16 @@ export class Peer {
   awaitedSince: number | undefined
   /** Whether the peer has left a dial or a probe unanswered for `overdueMs`. */
   isOverdue = false
-  /** Whether the last link was closed from the peer's side, and the peer has not answered since. */
+  /**
+   * Whether the last link ended because the peer closed it, or because we called `Connector.close`.
+   * This is reset when the peer answers again.
+   */
   hasHungUp = false
   /** How many stalled links to the peer were replaced recently, and when the last one was. */
   stalls = { count: 0, at: 0 }
   /** Whether we have already warned that the peer is unreachable. */
   isReported = false
-  /** The peer's process that has published on topics that we subscribe to, if there is one. */
+  /** The id of the peer's process, if it has published on one of our subscribed topics. */
   publisher: { readonly instanceId: string; isSilent: boolean } | undefined
   lastReceivedAt = 0
   /**
@@ -67,7 +70,8 @@ export class Peer {
 }
 
 /**
- * One attempt to dial a peer. Comparing these objects identifies the late result of an old attempt.
+ * One attempt to dial a peer. Each attempt is a new object, so that we can recognize and ignore a
+ * late result of an earlier attempt.
  */
 export interface DialAttempt {
   readonly peer: Peer
@@ -84,7 +88,7 @@ export interface DialAttempt {
   opensAt?: number
 }
 
-/** A TCP connection to a peer, both during the handshake and after it has become a link. */
+/** A connection to a peer, both during the handshake and after it has become a link. */
 export class Connection {
   readonly pipe: Pipe
   readonly since: number
@@ -235,9 +239,9 @@ export class Link {
   receivedSubscriptions(now: number, hasMore: boolean): void {
     this.hasSubscribed ||= !hasMore
     this.isAnnouncing = hasMore
-    // On the dialling side, the peer's first `subscriptions` frame is a reply to ours, so it gives
-    // another round-trip sample. On the accepting side, that frame has just opened the link, so the
-    // sample is zero and has no effect.
+    // If we dialled, the peer sends its first `subscriptions` frame in reply to ours. That gives us
+    // a second measurement of the round trip. If the peer dialled, this frame has only just opened
+    // the link, so the measurement is zero and changes nothing.
     if (!this.isTimed) this.roundTripMs = Math.max(this.roundTripMs, now - this.openedAt)
     this.isTimed = true
   }
@@ -255,17 +259,17 @@ export class Link {
   }
 
   /**
-   * Whether the link keeps messages in order across topics. A new subscription then skips messages
-   * that are older than one the peer has already received on another topic. A peer before version 5
-   * expects to get those messages, even out of order.
+   * Whether the link keeps messages in order across topics. For example, the peer has received a
+   * message on topic A, and then subscribes to topic B. We then skip B's messages that are older
+   * than that message. A peer before version 5 expects to get them, even out of order.
    */
   get keepsOrder(): boolean {
     return this.version >= 5
   }
 
   /**
-   * Whether the link has worked for a while. A link that opens and then goes silent counts as
-   * another failure. That happens when the network drops large packets.
+   * Whether the link has worked for a while. Until then, we do not reset the count of failed
+   * connections. If the network drops large packets, every link opens and then goes silent.
    */
   get hasLasted(): boolean {
     return this.lastReceivedAt - this.openedAt >= this.limits.pingAfterMs

@@ -71,10 +71,9 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  *
  * - Order: messages arrive in the order in which they were published. That also holds across
  *   topics, except for topics marked `isIndependent` and for peers before version 5.
- * - Cover: a message published after the subscription either arrives or is followed by a gap,
- *   unless the publisher died before it ever reached the subscriber.
- * - Time: a gap is reported by the first check of all peers that comes 15 s or more after the last
- *   contact with a known publisher.
+ * - Cover: the subscriber gets each message published after it subscribed, or else a gap. The
+ *   exception is a publisher that died before it ever reached the subscriber.
+ * - Time: if a known publisher is silent for 15 s, the next periodic check reports a gap.
  * - Calm: without a fault there is no gap, once the publisher knows the subscription.
  * - Recovery: once the faults are over, every new message arrives.
  */
@@ -217,9 +216,9 @@ export class Links {
   // The following methods receive the events of connections.
 
   /**
-   * Resumes sending published messages after the socket has drained. Bytes that are still queued in
-   * the socket do not count against the limit here, so that many requests cannot starve the
-   * messages.
+   * Resumes sending published messages after the socket has drained. Normally we pause them while
+   * `limits.waitingBytes` are queued in the socket. Here we ignore the bytes that are already
+   * queued, so that a flood of requests cannot starve the messages.
    */
   drained(now: number, connection: Connection): void {
     const link = openLink(connection)

@@ -2,8 +2,8 @@ import type { LinkLimits } from './limits.ts'
 import type { Link, Peer } from './link.ts'
 
 /**
- * An idle link is probed at most once per this time multiplied by the number of peers. A member of
- * a large cluster therefore sends about 50 such probes a second in total.
+ * Each peer adds this much to the minimum interval between probes of an idle link. A member of a
+ * large cluster therefore sends at most about 50 such probes a second in total.
  */
 const IDLE_MS_PER_PEER = 20
 

@@ -13,13 +13,13 @@ interface Cluster {
 
 /**
  * If this many members are added to our table within a short time, we make an extra push/pull to
- * learn of further new members. With fewer, their alive messages fit into one packet, so gossip
- * delivers them fast enough.
+ * find further new members. A smaller burst needs none: its alive messages usually fit into one
+ * gossip packet.
  */
 const MANY_MEMBERS = 16
 /**
- * We make an extra push/pull if `MANY_MEMBERS` are added within one time window. This is the
- * window's length, as a multiple of `shortestPauseMs`.
+ * How long we count new members before the count starts again. The unit is `shortestPauseMs`, so
+ * this is 2 s on a LAN.
  */
 const WINDOW_PAUSES = 4
 /**
@@ -60,8 +60,8 @@ export class CatchUp {
   private windowEndsAt = LONG_AGO
   private hasGrownSinceRepeat = false
   /**
-   * The time at which we stop waiting for the reply to the running extra push/pull. No further one
-   * is scheduled before the reply or this time.
+   * The deadline for the reply to the running extra push/pull. While we wait for that reply, we
+   * schedule no other extra push/pull.
    */
   private answerDueAt = LONG_AGO
   private repeatedWith: string | undefined

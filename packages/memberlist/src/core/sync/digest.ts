@@ -13,16 +13,18 @@ const PART_BYTES = 8
 const MEMBERS_IN_PART = 16
 
 /**
- * A short summary of the member table, with which two members find out where their tables differ.
+ * A short summary of the member table. Two members compare their digests to find out where their
+ * tables differ.
  *
  * The table is divided into parts by the low bits of each name's hash, so the number of parts is a
- * power of two. For each part, the digest has two sums. They add up a hash of each member, which
- * covers all the fields that a push/pull would send.
+ * power of two. We hash each member over all the fields that a push/pull would send. Each part of
+ * the digest holds two sums of such hashes, so the order of the members does not matter.
  *
- * The order of the members does not matter. A single differing incarnation or state in a part
- * always changes the sums, because the hash is a permutation of both. Members that are dead or have
- * left are omitted, since each table forgets them at a different time. If a peer considers one of
- * them alive, the digests differ anyway.
+ * Changing only a member's incarnation, or only its state, never yields the same hash. A part with
+ * one such difference therefore always has different sums.
+ *
+ * Members that are dead or have left are omitted, since each table forgets them at a different
+ * time. If a peer considers one of them alive, the digests differ anyway.
  *
  * The digest is no protection against a dishonest peer, which could just as well lie in its
  * messages.

@@ -93,9 +93,11 @@ export class PushPull {
 
   /**
    * Records whether our entry for a member is newer than the one that the peer sent. At the same
-   * incarnation, ours is treated as newer if its state is worse or its contents differ. Different
-   * contents mean that one entry is forged or comes from an earlier process, and the member that
-   * they describe must learn of that entry to refute it.
+   * incarnation, ours counts as newer if its state is worse.
+   *
+   * Ours also counts as newer if the metadata or versions differ at the same incarnation. One entry
+   * is then forged, or comes from an earlier process. We pass ours on, because a member can only
+   * refute a wrong entry that reaches it.
    */
   private readonly compareEntry = (node: AliveView): void => {
     const { members } = this.core

@@ -15,10 +15,12 @@ const AFTER_START_MS = 60_000
 const LONG_AGO = Number.NEGATIVE_INFINITY
 
 /**
- * Decides whether a probe from an unknown member means that this process has restarted in a cluster
- * that still lists it. We assume so from startup until we have fetched another member's table. The
- * exception is while a join is waiting for its reply, because the seed may announce us to other
- * members before that reply reaches us.
+ * Detects that this process has restarted in a cluster that still lists it. The sign is a probe
+ * from an unknown member soon after startup. We stop watching for such probes once we have fetched
+ * another member's table.
+ *
+ * A probe does not count while one of our joins waits for its reply. The seed may have announced us
+ * to other members before that reply reaches us.
  */
 export class RestartCheck {
   private readonly core: Cluster

@@ -155,8 +155,8 @@ export class StateMerge {
   }
 
   /**
-   * Whether this process has connected to itself, which shows in a message whose only entry is our
-   * own. In a join, any other peer would have sent its own entry too. Read this only after `apply`.
+   * Whether this process has connected to itself. The reply to a join always lists its sender. So
+   * if we are the only member listed, we are the sender. Read this only after `apply`.
    */
   get isFromSelf(): boolean {
     const { nodes, node } = this

@@ -108,8 +108,8 @@ export class Sync {
    */
   private joinAttempts = 0
   /**
-   * A ping from a member that lists us can make us join that member (see `pingedBy`). Pings before
-   * this time do not.
+   * An incoming ping can make us join its sender (see `pingedBy`). This is the earliest time at
+   * which we do that.
    */
   private followPingAt = Number.NEGATIVE_INFINITY
 

@@ -4,7 +4,7 @@ import { DEAD, isGone, LEFT, type State } from './state.ts'
 
 /**
  * The member table. Each member has a slot, which is its index into several arrays (the columns),
- * about 40 bytes per member in all. The records are shared with the other tables of the process.
+ * about 40 bytes per member in all. Tables that use the same `Registry` share their records.
  *
  *   slot          0        1        2        …
  *   records       web-1    db-3     (free)        shared, immutable
@@ -12,7 +12,8 @@ import { DEAD, isGone, LEFT, type State } from './state.ts'
  *   order         [1, 0]                          the probe list: each used slot once
  *
  * A slot is reused after its member is forgotten, so code that keeps a slot between calls must
- * check it with `holds`. Suspicions need no check, since they end before that can happen.
+ * check it with `holds`. A suspicion's slot is safe, because a suspicion always ends before its
+ * member is forgotten.
  */
 export class Members {
   private readonly registry: Registry
@@ -151,10 +152,12 @@ export class Members {
   }
 
   /**
-   * Replaces this table by a copy of another one, with a probe order of its own. The simulator uses
-   * this: 4,000 members then take 510 MB instead of 740, and start in 5 s of processor time instead
-   * of 8 (`node bench/support/simulate.mjs
-   * '{"scenario":"steady","nodes":4000,"seed":1,"forMs":1000}'`).
+   * Replaces this table with a copy of another one, and shuffles the probe order. The simulator
+   * uses this to set up large clusters cheaply.
+   *
+   * With 4,000 members, copying cuts the memory from 740 MB to 510 MB, and the startup from 8 s of
+   * processor time to 5 s. To measure it, run `node bench/support/simulate.mjs
+   * '{"scenario":"steady","nodes":4000,"seed":1,"forMs":1000}'`.
    */
   copyFrom(other: Members, now: number): void {
     this.clear()
@@ -336,7 +339,10 @@ export class Members {
 }
 
 const INITIAL = 16
-/** Beyond this many changed members, the table stops listing them until the next `takeChanged`. */
+/**
+ * The maximum number of changed members that we track. If more change, the next `takeChanged` tells
+ * its caller to read the whole table.
+ */
 const MAX_CHANGED = 1_024
 
 /**

@@ -4,9 +4,9 @@ import { textFromBytes } from '../../wire/text.ts'
 import { Slab } from './slab.ts'
 
 /**
- * Interns the member names and records for all engines in a process, so that a thousand simulated
- * members that know each other store each name once. A member table holds only references to them,
- * and columns of numbers.
+ * Interns member names and records. Many engines can share one registry, so that a thousand
+ * simulated members that know each other store each name once. A member table holds only references
+ * to the records, and columns of numbers.
  *
  * Names are reference counted (`retain`, `release`), and each table holds at most `maxMembers` of
  * them, which limits the registry's size.
@@ -104,7 +104,8 @@ export class Registry {
  */
 export class Name {
   /**
-   * A small, dense number that tables use as an index. It is negative once the name is released.
+   * A small integer that member tables use as an array index. It is negative once the name is
+   * released.
    */
   id: number
   readonly hash: number
@@ -296,8 +297,8 @@ const NO_VERSIONS = new Uint8Array(6)
 
 /**
  * The distinct version arrays, which records share. A cluster has few, since they depend only on
- * the release and the settings. Once `MAX_KNOWN_VERSIONS` are stored, each further record gets its
- * own copy.
+ * the release and the settings. Once the map is full, a record with versions that are not in it
+ * gets its own array.
  */
 const knownVersions = new Map<number, Uint8Array>()
 const MAX_KNOWN_VERSIONS = 256

@@ -29,7 +29,8 @@ import {
  * - For a new member, `Admission` decides when to add it.
  * - For a known member at a new address, `AddressConflicts` pings both addresses, unless the name
  *   is free (see `isNameFree`) or both addresses lead to one socket (see `isSameSocket`).
- * - Any other newer message is applied to the table, gossiped, and emitted as an event.
+ * - Any other newer message is applied to the table and gossiped. It causes an event unless only
+ *   the incarnation has changed.
  */
 export class AliveMessages {
   readonly admission: Admission
@@ -192,10 +193,11 @@ function areVersionsValid({ bytes, start, length }: Span): boolean {
 }
 
 /**
- * Whether the member's protocol versions are incompatible with ours. Go accepts such a member by
- * gossip, and then rejects every push/pull because of it, so one forged or damaged message stops
- * all push/pulls until that member is forgotten. We reject the message instead, unless it is about
- * us and has to be refuted.
+ * Whether the member's protocol versions are incompatible with ours. We reject an alive message
+ * with such versions, unless it is about us and has to be refuted.
+ *
+ * Go adds the member instead, and its version check then fails in every push/pull. In Go, one
+ * forged or damaged message can thus stop all push/pulls until that member is forgotten.
  */
 function isIncompatible({ rules, selfRecord }: Core, { bytes, start, length }: Span): boolean {
   if (length < 6 || !rules.beyondGo) return false
@@ -217,8 +219,9 @@ function isSelfReported(record: NodeRecord, source: Source): boolean {
 }
 
 /**
- * Whether to believe the new incarnation in an alive message about a known member. If it is
- * implausibly high, the message is rejected, and we schedule a direct check with that member.
+ * Whether to believe the new incarnation in an alive message about a known member. We believe an
+ * implausibly high incarnation only if it came over TCP from the host that the message names.
+ * Otherwise we reject the message, and schedule a direct check with that member.
  */
 function isCredible(
   core: Core,

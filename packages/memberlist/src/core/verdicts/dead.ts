@@ -70,8 +70,9 @@ export function declareDead(
 }
 
 /**
- * Whether a suspect or dead message should be applied: its incarnation is neither outdated nor
- * implausibly high, and the member is not already listed as dead or left.
+ * Whether a suspect or dead message should be handled. We ignore it if its incarnation is outdated,
+ * or if the member is already listed as dead or left. We reject an implausibly high incarnation,
+ * unless the message is about us.
  */
 export function isCurrent(core: Core, slot: number, incarnation: number, source: Source): boolean {
   const { members, self } = core

@@ -11,17 +11,18 @@ import type { NodeRecord } from '../table/registry.ts'
 import { ALIVE, DEAD } from '../table/state.ts'
 
 /**
- * The interval at which we resend a dead message to the accused member, if we declared that member
- * dead ourselves. If another member did, we resend it once per probe interval, but never faster
- * than this.
+ * The interval at which we resend our own dead message to the accused member. We also resend other
+ * members' dead messages, but only once per probe interval, and never faster than this.
  */
 const REPEAT_MS = 250
 
 /**
- * Returns how long the failure stays provisional if we declare this member dead now. A failure is
- * provisional until normal probing and suspicion could have reached the same result. We compute the
- * time from our own table. The dead message cannot carry it, because Go members drop unknown fields
- * when they forward a message.
+ * Returns how long a failure would be provisional if we declared this member dead now. A member can
+ * be declared dead early, as after a detected crash. Its failure is then provisional until normal
+ * probing and suspicion could have reached the same result.
+ *
+ * We compute the time from our own table. The dead message cannot carry it, because Go members drop
+ * unknown fields when they forward a message.
  */
 export function provisionalMs(core: Core, slot: number): number {
   const { settings, suspicions, clusterSize, now } = core
@@ -34,11 +35,13 @@ export function provisionalMs(core: Core, slot: number): number {
 }
 
 /**
- * Follows up on a member that was declared dead before it had the usual time to refute. Until that
- * time is over, we keep sending the dead message to the member, with a ping whose ack would carry
- * the refutation. If we declared the member dead ourselves, we also send the dead message and any
- * refutation directly to up to `limits.toldDirectly` other members, since gossip is slower and can
- * miss a member.
+ * Gives a member the chance to refute after it was declared dead early. We keep sending it the dead
+ * message until its usual time to refute is over. Each packet also carries a ping, so that the
+ * refutation can come back with the ack.
+ *
+ * If we declared the member dead ourselves, we also notify up to `limits.toldDirectly` other
+ * members directly. They get the dead message, and later any refutation. Gossip alone is slower,
+ * and can miss a member.
  */
 export class ProvisionalVerdict implements Task {
   isOver = false

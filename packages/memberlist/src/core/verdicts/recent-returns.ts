@@ -9,9 +9,10 @@ interface Cluster {
 }
 
 /**
- * The members that recently refuted a suspect or dead message, and so may have been cut off. Such a
- * member may have started suspicions of its own while it was cut off, so we remember it for as long
- * as those could still be running. Only the newest `limits.reconnectTargets` members are kept.
+ * The members that recently refuted a suspect or dead message. They may have been cut off from the
+ * network, and may then have wrongly suspected healthy members. We remember each one for the
+ * longest time that a suspicion can last. Only the newest `limits.reconnectTargets` members are
+ * kept.
  */
 export class RecentReturns {
   private readonly core: Cluster

@@ -3,9 +3,9 @@ import { suspicionLengthMs } from '../formulas.ts'
 import type { NodeRecord } from '../table/registry.ts'
 
 /**
- * A running suspicion with its dynamic time-out (Lifeguard, section IV-B). The time-out starts
- * long. Each independent confirmation shortens it, up to `expected` of them, which also bounds the
- * list of accusers.
+ * A running suspicion with its dynamic timeout (Lifeguard, section IV-B). The timeout starts long,
+ * and gets shorter each time another member confirms the suspicion. Only the first `expected`
+ * confirmations count, so the list of accusers stays short.
  */
 export class Suspicion {
   readonly slot: number

@@ -80,8 +80,8 @@ export class Responder {
   }
 
   /**
-   * Sends a response, unless the request needs none. Returns false if the peer has left too many
-   * bytes of our responses unread.
+   * Sends a response, unless the request needs none. Returns false if the link must be closed,
+   * because too many bytes of large frames are waiting to be sent.
    */
   respond(now: number, request: IncomingRequest, response: OutgoingResponse): boolean {
     if (!request.isOpen) return true

@@ -64,7 +64,7 @@ export type RequestResult =
   | Response
   /** The member left, failed or restarted, or the connection broke. The handler may have run. */
   | { readonly outcome: 'lost' }
-  /** The member was gone before the request was sent, so nothing ran. */
+  /** The request was not sent, because the member was gone or we were leaving. Nothing ran. */
   | { readonly outcome: 'unsent' }
   /** No response came in time. Unless the request was never sent, the handler may have run. */
   | { readonly outcome: 'late'; readonly isUnsent: boolean }

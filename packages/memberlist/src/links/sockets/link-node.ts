@@ -242,8 +242,8 @@ export class LinkNode {
   }
 
   /**
-   * Explains why no encrypted link to a member can open, if the cause is that member's release or
-   * our JavaScript runtime.
+   * Returns an explanation if an encrypted link to this member cannot open because of outdated
+   * software. Either the member's hearsay release is too old, or our version of Bun or Deno is.
    */
   incompatibility(name: string): string | undefined {
     const address = this.addresses.get(name)
@@ -334,8 +334,8 @@ export class LinkNode {
   }
 
   /**
-   * Sends `bye` synchronously while the process exits. Returns the bytes that could not be sent,
-   * which another thread must pass to `sendTails`.
+   * Sends `bye` synchronously while the process exits. Returns the bytes that the links could no
+   * longer send. Another thread must deliver them with `sendTails`.
    * @param isAwaited whether the peers should report when this process has ended
    */
   leaveNow(isAwaited = false): AddressedTail[] {
