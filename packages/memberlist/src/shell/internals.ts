@@ -37,8 +37,8 @@ export interface MemberlistInternals {
   /** Resolves join addresses to endpoints, which is the first step of `join`. Never rejects. */
   resolve(addresses: readonly string[]): Promise<readonly JoinOutcome[]>
   /**
-   * Makes one attempt to join addresses that discovery has found. Unlike `join`, it refuses a former
-   * member's address if another cluster is there now.
+   * Makes one attempt to join addresses that discovery has found. Unlike `join`, it may refuse a
+   * former member's address if another cluster is there now. See `JoinRule`.
    */
   joinListed(addresses: readonly string[]): Promise<JoinResult>
   /**
@@ -94,7 +94,10 @@ export interface MemberlistInternals {
   closePackets(): Promise<void>
 }
 
-/** Creates `list.internal`. A class would expose these parameter types in the public declarations. */
+/**
+ * Creates `list.internal`. This is not a class, because the constructor's parameters would put
+ * private types into the published type declarations.
+ */
 export function createInternals(
   node: MemberlistNode,
   joiner: Joiner,

@@ -53,10 +53,12 @@ export class Leaving {
     node.checkOpen()
     let spentMs = tasks.size > 0 ? await runTasks(node, tasks, timeoutMs * TASKS_SHARE) : 0
     this.hasLeft = true
-    // A peer that we are still joining may already list us although we do not list it, so it would
-    // miss our leave message. Wait for that join, but at most a probe timeout, within which a live
-    // peer answers. Do not wait if we already know other members: they will spread the message, and
-    // the join may be stuck on a dead address.
+    // If a join is still running, its peer may already list us although we do not list it yet. That
+    // peer would miss our leave message, so wait for the join. A live peer answers within a probe
+    // timeout.
+    //
+    // Skip the wait if we know other members. They will spread the message, and the join may be
+    // stuck on a dead address.
     const { probeTimeoutMs } = node.prepared.settings
     const graceMs = Math.min(timeoutMs, probeTimeoutMs, JOIN_GRACE_MS)
     if (joiner.isUnderWay && !node.engine.hasLivePeers) await joiner.finish(graceMs)

@@ -333,8 +333,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   private udpBlocked({ name, host, port }: NodeRecord, advice: string): void {
-    // UDP may only seem blocked because our own advertised address is wrong, since acks are sent to
-    // it. Do not warn if we could switch to a better address, or have already warned about ours.
+    // Acks go to our advertised address, so a wrong address looks like blocked UDP. Do not blame
+    // UDP if we have just switched to another address, or already know that ours is unreachable.
     if (this.ownAddress.refresh() || this.ownAddress.problem !== undefined) return
     const text = `${name.text} (${endpointText(host, port)}) answers over TCP but not over UDP. ${advice}`
     this.warnings.warn('udp-blocked', text, host, port)

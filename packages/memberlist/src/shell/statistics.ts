@@ -14,7 +14,10 @@ export interface MemberlistStats extends ProtocolStats {
 export class StreamCounters {
   accepted = 0
   opened = 0
-  /** The number of failed streams, including every attempt to reach a member that is down. */
+  /**
+   * The number of failed streams, including attempts to reach a member that is down. A failure to
+   * send a packet over TCP, when UDP is blocked, is not counted.
+   */
   failed = 0
   /** The number of push/pulls that could not reach a member which does answer over UDP. */
   blocked = 0

@@ -17,7 +17,7 @@ export class SocketPipe implements LinkPipe {
    */
   private readonly name: string | undefined
   private readonly reader: FrameReader
-  /** The thread's total busy time at the last write. */
+  /** The thread's total busy time when `wasBusy` last checked it. */
   private busyMs = busyMs()
   private readonly openedIn = longTurns
   private sentBytes = 0
@@ -63,10 +63,13 @@ export class SocketPipe implements LinkPipe {
   }
 
   /**
-   * Writes a frame, normally at once. Frames that follow before that write completes are sent
-   * together. Node's TLS accepts only one write per turn of the event loop, so with TLS the first
-   * frame also waits until the running code has finished. If this thread has been busy, the frame
-   * waits until the socket has been read (see `flushUnlessStale`).
+   * Writes a frame, normally at once. While a write is in progress, further frames are queued and
+   * then sent together.
+   *
+   * With TLS, the first frame is queued too, until the running code has finished. This is because
+   * Node's TLS accepts only one write per turn of the event loop.
+   *
+   * If this thread has been busy, the socket is read before the write (see `flushUnlessStale`).
    */
   write(frame: Uint8Array): void {
     if (this.isClosing) return
@@ -136,8 +139,8 @@ export class SocketPipe implements LinkPipe {
    */
   private flushUnlessStale(): void {
     if (!this.wasBusy() || !this.awaitsShortTurn) this.flush()
-    // Defer twice. Only a task that is deferred from the end of this event loop turn is sure to run
-    // after Node has polled the sockets.
+    // Defer here, and again in `flushAfterPoll`. A task that is deferred only once may run before
+    // Node has polled the sockets.
     else systemClock.defer(() => this.flushAfterPoll(MOST_POLLS))
   }
 
@@ -239,20 +242,25 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
 }
 
 /**
- * Whether every recent turn of the event loop was long. After a long turn, a write normally waits
- * for a short turn, but in a process that is always busy the wait would only add delay. The flag is
- * shared by all connections. Otherwise a new connection could answer sooner than an existing link,
- * and the peer would replace that link.
+ * Whether every recent turn of the event loop was long. A write normally waits for a short turn
+ * after a long one. While this flag is set, writes skip that wait, since it would only add delay.
+ *
+ * All connections share the flag. Otherwise a new connection could answer while an existing link is
+ * still waiting, and the peer would replace that link.
  */
 let isAlwaysBusy = false
 
-/** The consecutive long event loop turns since a connection began. Undefined after a short turn. */
+/**
+ * Counts consecutive long turns of the event loop. `watchTurns` starts the count, and a short turn
+ * resets this to undefined.
+ */
 let longTurns: { count: number } | undefined
 
 /**
- * Starts counting long event loop turns while a new connection does its handshake. If the process
- * is always busy, that is then known by the connection's first write, which need not wait three
- * more long turns to find out. Older connections still read their socket before they write.
+ * Starts counting long turns of the event loop when a socket opens. After a long turn, a write
+ * normally waits up to three turns for a short one. A new connection skips that wait if its
+ * handshake has already shown that the process is always busy. Older connections still read their
+ * socket before they write.
  */
 export function watchTurns(): void {
   if (longTurns === undefined) countLongTurn({ count: 0 })

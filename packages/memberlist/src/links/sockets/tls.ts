@@ -55,7 +55,10 @@ export function encryptOutgoing(
   return encrypted
 }
 
-/** Starts TLS on an incoming connection, with the key that its preamble has proved. */
+/**
+ * Starts TLS on an incoming connection. The caller chooses `credentials` from the preamble, the
+ * first bytes that the peer sent.
+ */
 export function encryptIncoming(
   socket: Socket,
   credentials: Credentials,
@@ -106,14 +109,17 @@ function byPreSharedKey({ psk, identity }: Credentials): Handshake {
 }
 
 /**
- * The handshake in which both ends present the same certificate, derived from the gossip key. Deno
- * cannot export keying material from which to derive a secret identifier of the connection, so the
- * dialling side first sends an identifier.
+ * The handshake in which both ends present the same certificate, derived from the gossip key.
+ *
+ * Both ends also need a shared secret that identifies the connection. Deno cannot export one from
+ * the TLS session, so the dialling side sends a random one.
  */
 function byCertificate({ der, cert, key }: Certificate): Handshake {
   const both = { cert, key, ca: [cert], rejectUnauthorized: true }
-  // Compare the certificate itself, because Deno resumes sessions whatever the options say, and a
-  // runtime may add authorities to `ca`. A resumed session reports its original certificate.
+  // `authorized` is not enough, so compare the certificate too. A runtime may trust more
+  // authorities than those in `ca`. And Deno may resume a session that was opened with another key,
+  // whatever the options say. Such a session reports its original certificate, so the comparison
+  // fails.
   const isMember = (socket: TLSSocket): boolean => {
     const shown: unknown = socket.destroyed ? undefined : socket.getPeerCertificate().raw
     return socket.authorized && shown instanceof Uint8Array && der.equals(shown)

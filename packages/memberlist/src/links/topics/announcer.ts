@@ -10,11 +10,14 @@ export interface AnnouncerHooks {
 }
 
 /**
- * Announces our subscriptions to one peer, oldest first. After every `subscriptionsAtOnce` of them,
- * it sends a probe (a frame that the peer answers when it reads it) and waits for the reply. A
- * million subscriptions therefore block neither an event loop nor the requests on the link. Each
- * announcement includes the subscription's age, so that the publisher can replay messages from its
- * log.
+ * Announces our subscriptions to one peer, oldest first.
+ *
+ * A million subscriptions at once would block the event loop and delay the link's requests. So we
+ * pause after `subscriptionsAtOnce` of them, until the peer confirms that it has read them. We ask
+ * for that confirmation with a probe frame.
+ *
+ * Each announcement includes the subscription's age, so that the publisher can replay the messages
+ * published since then.
  */
 export class Announcer {
   private readonly link: Link
@@ -75,9 +78,9 @@ export class Announcer {
     this.sentId = next.at(-1)?.id ?? this.sentId
     this.sentCount += next.length
     const hasMore = this.sentCount < this.subscriptions.size
-    // A peer with version 1 of the link protocol measures the round-trip time from each
-    // `subscriptions` frame. So we send it only the first list in such a frame, and later
-    // subscriptions one by one.
+    // With version 1 of the link protocol, the peer treats every `subscriptions` frame as a
+    // round-trip sample. A late frame would spoil its measurement, so it gets only the initial list
+    // that way. Later subscriptions are sent one by one.
     if (this.isListing || (!isFirstVersion && (announcements.length > 1 || hasMore))) {
       // Write straight to the connection. `link.send` would split a large frame into parts, and an
       // `unsubscribe` could then overtake it.

@@ -127,8 +127,8 @@ export function selectRuns(
   positions: readonly RunPosition[],
   indexes: readonly number[],
 ): Buffer {
-  // Each run ends where the next one starts. The last head ends at the "[", and the last payload at
-  // the "]".
+  // A head or payload ends where the next one starts. The last run has no successor, so `last`
+  // stands in for one: the heads end at the body's "[", and the payloads at its "]".
   const last = { headStart: positions[0].payloadStart, payloadStart: frame.length - 1 }
   let bodyBytes = 0
   beginFrame(frame[IS_JSON_OFFSET], indexes.length)
@@ -241,10 +241,7 @@ class ReceivedRun implements Run {
   }
 }
 
-/**
- * Starts a frame in `writer`: room for the length, the type, the JSON flag and the number of
- * batches.
- */
+/** Starts a frame in `writer`. The frame's length is left open for `copyHeads` to fill in. */
 function beginFrame(isJson: number, runCount: number): void {
   writer.beginFrame().byte(RUNS_TYPE).byte(isJson).uint(runCount)
 }

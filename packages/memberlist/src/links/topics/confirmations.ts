@@ -16,9 +16,10 @@ interface PendingConfirmation {
 
 /**
  * Waits until every peer with an open link knows of a subscription. A peer reads frames in order,
- * so its reply to a probe frame confirms all subscriptions that we sent before. We need not wait
- * for a peer without a link: we start each new link by sending all our subscriptions, and the
- * publisher waits for them.
+ * so its reply to a probe frame confirms all subscriptions that we sent before.
+ *
+ * We do not wait for a peer without a link. Each new link begins with our list of subscriptions,
+ * and the peer waits for that list before it reports its messages as sent.
  */
 export class Confirmations {
   private readonly waiting: PendingConfirmation[] = []

@@ -23,22 +23,21 @@ const SWEEP_PER_TRIM = 5_000
 
 /**
  * The sending side of topics. A subscriber receives all messages of a topic in order, or can detect
- * that it missed some. For that, messages are numbered, and a `position` frame gives the number
- * after which they continue. The subscriber compares it with the last number that it received.
+ * that it missed some. Messages are numbered, and a `position` frame tells the subscriber where the
+ * numbers continue. The subscriber compares that with the last number that it received.
  *
  * - `publish` numbers the messages and appends them to the log.
  * - `pump` sends a peer the log from its cursor on, as long as its socket has room.
  * - `subscribe` sends the position, and moves the cursor back to the first entry that the peer
  *   needs.
  *
- * A peer receives messages in the order of publishing, across topics. The replay for a new
- * subscription therefore goes back no further than the peer's latest message on any topic. Neither
- * applies to topics marked `isIndependent`, or to peers whose link protocol is older than
- * version 5.
+ * The order also holds across topics. So a new subscription replays nothing that is older than the
+ * last message sent to that peer. There is no order across topics for a topic marked
+ * `isIndependent`, or before version 5 of the link protocol.
  *
- * When the memory budget is exhausted, we keep a peer's subscription only if we have published on
- * its topic. If we then publish on a new topic, we reopen the link, and the peer announces all its
- * subscriptions again. Either the log still has the message, or the position reveals a gap.
+ * When memory runs short, we discard new subscriptions to topics on which we have not published. If
+ * we later publish on a new topic, we reopen the link, and the peer announces all its subscriptions
+ * again. It then gets the message from the log, or sees from the position that it has missed it.
  */
 export class Publisher {
   readonly log: Log
@@ -114,11 +113,12 @@ export class Publisher {
     const beginning = topic.begin((run) =>
       have === undefined ? run.publishedAt >= since && run.serial > lastSerial : run.last > have,
     )
-    // `have` is the last message that the peer received on an earlier link. Record it as sent, so
-    // that the replay for a later subscription sends no messages that were published before it.
+    // After a reconnect, `have` is the last message that the peer received on this topic. Count it
+    // as sent on this link. A later subscription then replays nothing older, which would arrive out
+    // of order.
     if (isOrdered && have !== undefined) link.lastSerial = Math.max(lastSerial, beginning.serial)
-    // `have` may lie in the middle of a batch, because a peer with version 1 of the link protocol
-    // gets the messages one by one.
+    // The peer's last message (`have`) may be in the middle of a batch. Version 1 of the link
+    // protocol can deliver a batch message by message.
     const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
     const { byId, overrun } = this.subscriptionsOf(link)
     const missed = after === have ? 0 : after
@@ -238,9 +238,8 @@ export class Publisher {
   }
 
   /**
-   * Checks the next `count` topics and forgets the idle ones, for as long as we have at least
-   * `limits.topics`. The scan continues from call to call, so that no single call has to visit all
-   * topics.
+   * Forgets idle topics once we have `limits.topics` or more. A call checks at most `count` topics,
+   * so that it stays short. The next call continues where this one stopped.
    */
   private forgetIdle(count: number): void {
     for (let left = count; left > 0 && this.topics.size >= this.limits.topics; left--) {

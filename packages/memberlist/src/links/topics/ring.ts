@@ -21,8 +21,8 @@ export class Segment {
   usedBytes = 0
   frames = 0
   /**
-   * For each link that sends frames from this buffer, its `givenBytes` just after the last such
-   * frame. The link needs the buffer until its `releasedBytes` reaches that number.
+   * Shows when each link has finished with this buffer. The value is the position in the link's
+   * output at which its last frame from this buffer ends. See `Sender`.
    */
   private readonly marks = new Map<Sender, number>()
   private isPinned = false

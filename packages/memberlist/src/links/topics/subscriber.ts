@@ -14,7 +14,7 @@ import { type Subscription, Subscriptions } from './subscriptions.ts'
 export type GapReason =
   /**
    * The publisher has dropped the messages from its log, or published them before we had a link to
-   * it.
+   * it. This reason also applies if a publisher departs before it has learned of our subscription.
    */
   | 'missed'
   /** The publisher failed, and its last messages may not have arrived. */
@@ -44,9 +44,9 @@ interface Progress {
 }
 
 /**
- * The receiving side of topics. It tracks each publisher's message numbers, and reports a gap,
- * which means that messages may be missing. That happens when the publisher continues at another
- * number, when it fails or restarts, and when it is silent for too long.
+ * The receiving side of topics. It tracks each publisher's message numbers, and reports a gap when
+ * messages may be missing. That is the case when a publisher skips numbers, fails, restarts, or is
+ * silent for too long.
  */
 export class Subscriber {
   private readonly effects: SubscriberEffects
@@ -64,9 +64,9 @@ export class Subscriber {
    */
   private readonly incoming = new Map<Link, SegmentedMap<number, Progress>>()
   /**
-   * The `Announcer` that sends our subscriptions on each open link. If a peer could not accept all
-   * our subscriptions, its announcer outlives the link. When that peer fails, we can then report
-   * possibly missed messages on the topics that it never learned of.
+   * The `Announcer` that sends our subscriptions to each peer. It is normally dropped when the link
+   * closes. We keep it if the peer could not accept all our subscriptions, because it knows which
+   * ones were left out. If that peer fails, we report those topics as possibly missing messages.
    */
   private readonly announcers = new WeakMap<Peer, Announcer>()
   /** The peers that cannot accept all our subscriptions. */
@@ -104,8 +104,8 @@ export class Subscriber {
   }
 
   /**
-   * Returns the subscription id up to which all peers with an open link have confirmed our
-   * subscriptions. Asks for a confirmation from the peers that have not reached `wantedId` yet.
+   * Asks the peers with an open link to confirm our subscriptions up to `wantedId`, unless they
+   * already have. Returns the highest id that all of them have confirmed, at most `wantedId`.
    */
   confirm(now: number, wantedId: number): number {
     let id = wantedId

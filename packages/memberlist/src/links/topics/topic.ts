@@ -72,13 +72,13 @@ export interface Beginning {
   /** The subscriber needs the messages whose numbers are greater than this. */
   readonly after: number
   /**
-   * When the message numbered `after` was published, or undefined if there is no such message. If
-   * the topic may have been removed for being idle in between, this is an upper bound.
+   * When the message numbered `after` was published, or undefined if there is no such message. We
+   * lose the exact time when we forget an idle topic, so this may be only an upper bound.
    */
   readonly publishedAt: number | undefined
   /**
-   * The `serial` (order across topics) of the batch that ends with the message numbered `after`, or
-   * 0 if that batch is not in the log.
+   * Orders the message numbered `after` relative to other topics (see `LoggedRun.serial`). It is 0
+   * if that message is not in the log.
    */
   readonly serial: number
   /** The offset of the first log entry that the subscriber needs, or Infinity if it needs none. */
@@ -107,8 +107,8 @@ export class LinkTopic {
   private newest: LoggedRun | undefined
 
   /**
-   * @param lastDroppedAt we may have removed an earlier topic of this name for being idle. This is
-   * the latest time at which that topic can have had a message.
+   * @param lastDroppedAt an upper bound for the time of this topic's last message. The topic may
+   * have been used before, and then forgotten while it was idle.
    */
   constructor(name: string, id: number, number: number, lastDroppedAt: number | undefined) {
     this.name = name

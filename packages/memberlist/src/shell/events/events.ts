@@ -86,8 +86,9 @@ export type WarningCode =
    */
   | 'links-blocked'
   /**
-   * This member needs more links than the limit allows, so each new link closes the least recently
-   * used one. Or it has more subscriptions than a peer with an earlier release accepts.
+   * A limit on links was reached, in one of two ways. If this member needs more links than allowed,
+   * each new link closes the least recently used one. If it has many subscriptions, a peer with an
+   * earlier release may not accept them all.
    */
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */

@@ -33,7 +33,8 @@ export class Snapshots {
   private presentVersion = -1
   private finalMembers: readonly Member[] | undefined
   /**
-   * The alive and suspected members by host and port, as of the engine's version `endpointsVersion`.
+   * The alive and suspected members by host and port. This cache may be stale: `endpointsVersion`
+   * records the version of the member list from which it was built.
    */
   private readonly byEndpoint = new Map<string, NodeRecord>()
   private endpointsVersion = -1

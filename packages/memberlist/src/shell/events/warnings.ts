@@ -9,10 +9,13 @@ import type { Logger } from '../setup/options.ts'
 import type { Events } from './emitter.ts'
 import type { MemberlistWarning, WarningCode } from './events.ts'
 
-/** The same warning about the same peer is not repeated within this time. */
+/** The same warning about the same host is not repeated within this time. */
 const REPEAT_AFTER_MS = 30_000
 
-/** For each reason to reject a peer's message, the explanation and advice for the operator. */
+/**
+ * The explanation and advice that the operator gets when we reject a peer's message.
+ * `Warnings.rejected` does not warn for a reason that has no entry.
+ */
 export const refusalSentences: Partial<Record<RejectionReason, string>> = {
   undecryptable: 'uses a gossip key that we do not have. Give both the same key',
   'no-key': 'encrypts, and we have no gossip key. Set the key of that cluster here',
@@ -32,9 +35,11 @@ export const refusalSentences: Partial<Record<RejectionReason, string>> = {
 
 /**
  * Counts rejected network input, and warns the application about problems with peers and with its
- * own callbacks. Most warnings are rate-limited per pair of warning code and peer, so that they are
- * not repeated for every packet. Beyond `limits.warnedPeers` such pairs, further pairs share one
- * rate limit.
+ * own callbacks.
+ *
+ * Most warnings are rate-limited, so that they are not repeated for every packet. Each combination
+ * of warning code and host has its own rate limit. We track up to `limits.warnedPeers`
+ * combinations, and any others share one limit.
  */
 export class Warnings {
   /** The number of rejected packets, streams and single messages, by reason. */

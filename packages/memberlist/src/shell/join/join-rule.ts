@@ -9,10 +9,7 @@ import type { Seeds } from './seeds.ts'
 
 export type FormerMember = Pick<Member, 'name' | 'host' | 'port'>
 
-/**
- * The ping timeout for checking whether the member that saved our list of peer addresses is still
- * running. If it is, this process was started from a copy of its data.
- */
+/** How long `lookForOriginal` waits for the reply to its ping. */
 const ORIGINAL_ANSWER_MS = 2_000
 
 /**
@@ -21,18 +18,19 @@ const ORIGINAL_ANSWER_MS = 2_000
  * member used to be at the address, we first fetch the member list of the process that answers
  * there now. Neither side merges anything from that exchange.
  *
- * We join if that list contains us or another of our current members. Otherwise the decision
- * depends on the kind of address:
+ * We join if that list contains us or another of our current members, but not if the former member
+ * is listed as having left. Otherwise the decision depends on the kind of address:
  *
- *   a join address       The user says that the cluster is there. We join, unless two clusters of
- *                        several members would merge, and neither a label nor a name connects them.
- *   a member's address   We join only if we have known every member in the list, under the same
- *                        name and at the same address. A label is not enough, since two deployments
- *                        of one application share it.
- *   a saved address      This is a member's address from before our restart. The cluster may have
- *                        grown since, so one known member is enough. A restart may also have changed
- *                        all addresses or names. So unless a join address leads to the cluster, we
- *                        also join if the list has a known name, or if our own name has changed.
+ * - A join address. The user says that the cluster is there, so we refuse only if two unrelated
+ *   clusters would merge. We join if either side is alone, or if we have a label. We also join if
+ *   the list has the former member's name, or if its live members are all at join addresses.
+ * - A former member's address. We join only if we have known every live member in the list, under
+ *   the same name and at the same address. A label is not enough, since two deployments of one
+ *   application share it.
+ * - An address saved before our restart. The cluster may have grown since, so one saved member at
+ *   its old address is enough. A restart may also have changed all addresses or all names. So we
+ *   also accept a saved name at a new address, or any list if our own name has changed. These two
+ *   exceptions do not apply if a join address already leads to a live member.
  *
  * If the member that saved the addresses (the original) is still running, this process was started
  * from a copy of its data, and joins none of the saved addresses.
@@ -49,8 +47,8 @@ export class JoinRule {
   }
 
   /**
-   * Whether the target can be joined without calling `allows`, which may first fetch the target's
-   * member list. For a trusted target, that check could only reveal that its member is leaving.
+   * Whether the target may be joined without calling `allows`, which can cost an extra exchange.
+   * `allows` would refuse such a target only if the member there is leaving.
    */
   trusts(target: Target): boolean {
     if (this.seeds.isOnlySaved(target) || this.seeds.isDismissed(target.resolved)) return false
@@ -116,8 +114,8 @@ export class JoinRule {
   }
 
   /**
-   * Join addresses are trusted if this member is alone, as it was at startup, or if it has a label,
-   * because then only members with the same label answer.
+   * Whether to join whichever cluster now answers at a join address. If this member is alone, that
+   * is no riskier than its first join. If it has a label, only members with the same label answer.
    */
   private get trustsJoinAddresses(): boolean {
     return !this.node.engine.hasLivePeers || this.node.prepared.security.label.length > 0
@@ -133,9 +131,9 @@ export class JoinRule {
     const self = engine.self.record
     const { name, onCopy } = this.seeds.savedBy
     const original = present.find(({ record }) => record.name.text === name)?.record
-    // If our own name is that of a saved peer, the members of this machine have swapped names, so
-    // this process is no copy. That can happen at a restart, because default names contain the
-    // port.
+    // Default names contain the port, so the members of one machine can swap names when they
+    // restart. Another process then has our old name, although our data is no copy. We recognise
+    // that case because our new name belonged to one of the saved peers.
     if (original === undefined || this.seeds.savedAt(self.name.text, self) !== undefined) return
     const isThere = ({ host, port }: Endpoint): boolean =>
       host === original.host && port === original.port
@@ -143,8 +141,9 @@ export class JoinRule {
     if (!(await exchanges.ping(original, engine.streamPingFor(original), ORIGINAL_ANSWER_MS)))
       return
     if (name === self.name.text) {
-      // The member with our name may be ourselves, if the address that we used to advertise still
-      // leads here. It is another process only if its own member list has it at that address.
+      // We may have pinged ourselves, if our previous address still leads to this process. To find
+      // out, fetch the member list from that address. Another process would list our name at that
+      // address, whereas we list it at our current one.
       const table = await exchanges.membersAt(original, signal)
       if (!table.some(({ record }) => record.name.text === name && isThere(record))) return
     }

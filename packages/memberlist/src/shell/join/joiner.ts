@@ -45,13 +45,12 @@ interface Attempt {
 }
 
 /**
- * Runs the application's joins, and the retries that the engine requests while this member is alone
- * or other members are missing. Every join that this class makes without the application's request
- * must pass the `JoinRule`.
+ * Runs the application's joins. It also runs the retries that the engine requests while this member
+ * is alone or other members are missing. If the application did not ask for a join, `JoinRule`
+ * decides whether it is safe.
  *
- * A silent address must not delay the retries of other addresses, so attempts overlap. A retry
- * reuses the lookups and exchanges that are still running, so it never adds a second one for a slow
- * address.
+ * Attempts overlap, so that a silent address does not delay the retries of other addresses. A retry
+ * reuses a lookup or exchange that is still running, so they do not pile up for a slow address.
  */
 export class Joiner {
   readonly seeds: Seeds
@@ -61,7 +60,7 @@ export class Joiner {
   private readonly underWay = new Set<Promise<unknown>>()
   /** The DNS lookups that retries have in progress, by address. */
   private readonly resolving = new Map<string, Promise<JoinOutcome[]>>()
-  /** The push/pulls in progress, by endpoint. */
+  /** The push/pulls in progress that a retry can reuse, by endpoint. */
   private readonly reaching = new Map<string, Promise<boolean>>()
   /**
    * Each running attempt has a listener here, which is called when any attempt reaches a member.
@@ -76,7 +75,7 @@ export class Joiner {
   constructor(node: MemberlistNode, addressOptions: AddressOptions) {
     this.node = node
     this.addressOptions = addressOptions
-    // Every running attempt and lookup listens to this signal, so turn off Node's leak warning.
+    // Many attempts and lookups can listen to this signal at once, so turn off Node's leak warning.
     setMaxListeners(0, this.closing.signal)
     this.seeds = new Seeds(node, () => this.watchSeeds())
     this.rule = new JoinRule(node, this.seeds)
@@ -301,8 +300,8 @@ export class Joiner {
   }
 
   /**
-   * Notifies the engine once the latest attempt has finished, or has run for `STALL_MS`. If this
-   * member is still alone, the engine then schedules a retry.
+   * Lets the engine schedule the next retry, which it does if this member is still alone. We first
+   * wait for the attempt to finish, but for at most `STALL_MS`. A newer attempt replaces this wait.
    */
   private planRetry(attempt: Promise<JoinResult>): void {
     const { clock, engine } = this.node

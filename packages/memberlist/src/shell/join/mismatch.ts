@@ -102,9 +102,7 @@ async function ping(
   }
 }
 
-/**
- * Whether we could not decrypt the reply, or the reply says that the peer could not decrypt ours.
- */
+/** Whether the ping failed because one side could not decrypt the other's message. */
 function isAboutKey(error: unknown): boolean {
   if (error instanceof StreamRejection) return error.reason === 'undecryptable'
   return error instanceof MemberlistError && /(en|de)crypt/i.test(String(error.data['answer']))

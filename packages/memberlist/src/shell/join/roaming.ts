@@ -52,9 +52,9 @@ export class Roaming {
     const local = present.filter(({ host }) => host === self.host || this.hosts.has(host))
     const preferred = this.lost ?? self.host
     const host = advertiseHost(transport.local.host, preferred, interfaces) ?? LOOPBACK
-    // If this machine has lost its address and a better one is available, move even if a member on
-    // another machine has joined. Otherwise we could be left with a temporary address, such as
-    // Docker's.
+    // After losing its address, this member may have moved to a temporary one, such as Docker's
+    // bridge. If a better address has appeared, move there even though a member on another machine
+    // has joined. Ending roaming now would leave us with the temporary address for good.
     const isReturning = this.lost !== undefined && host !== self.host && host !== LOOPBACK
     if (local.length < present.length && self.host !== LOOPBACK && !isReturning) {
       this.hosts.clear()

@@ -16,8 +16,8 @@ const AWAITED_MS = 600_000
 /** The interval between attempts to join a seed that is expected to restart. */
 const INTERVAL_MS = 2_000
 /**
- * Most restarts take less than this time. During it, a seed is tried more often, so that it is
- * contacted within a second of starting.
+ * Most restarts take less than this time. For this long after a seed's member has failed or left,
+ * we retry every `SOON_INTERVAL_MS`, to reach the new process soon after it starts.
  */
 const SOON_MS = 60_000
 const SOON_INTERVAL_MS = 500
@@ -98,7 +98,10 @@ export class Seeds {
   private readonly listedUntil = new Map<string, number>()
   private readonly byEndpoint = new Map<string, Seed>()
   private readonly departures = new Map<string, { member: Member; at: number }>()
-  /** The members from before our restart: their addresses as given, and their endpoints by name. */
+  /**
+   * The peers that were saved before our restart. `addresses` has the strings given to `restore`,
+   * and `byName` maps each peer's name to its host and port.
+   */
   private readonly saved = { addresses: new Set<string>(), byName: new Map<string, string>() }
 
   /** @param vacated called when the member at a seed's endpoint has failed or left */
@@ -187,7 +190,7 @@ export class Seeds {
     return [...new Set(this.vacantWithin(AWAITED_MS).map(({ address }) => address))]
   }
 
-  /** The delay until the next attempt on the seeds that are expected to restart. */
+  /** How long to wait before we try again to join the seeds that are expected to restart. */
   get intervalMs(): number {
     return this.vacantWithin(SOON_MS).length > 0 ? SOON_INTERVAL_MS : INTERVAL_MS
   }
@@ -200,11 +203,13 @@ export class Seeds {
   }
 
   /**
-   * Records that a process has answered at a seed (a resolved join address) whose member had failed
-   * or left. If that member was a Go program, we back off: it may keep running long after it has
-   * left, and sends its whole state on each attempt. A hearsay seed gets no backoff. After a
-   * restart it waits only briefly for the cluster to contact it, and then starts to serve on its
-   * own.
+   * Records that a process has answered at the address of a seed that had failed or left.
+   *
+   * If the seed was a Go program, we slow down our retries. Such a program may keep running long
+   * after it has left, and it sends its whole state on each attempt.
+   *
+   * We do not slow down for a hearsay seed. After a restart, it waits only briefly for the cluster
+   * to contact it, and then starts to serve on its own.
    */
   answered(endpoint: Endpoint): void {
     const { clock, engine } = this.node
@@ -310,10 +315,12 @@ export class Seeds {
   }
 
   /**
-   * Listens for `join` events only while the member at some seed has failed or left. A `join`
-   * listener makes us create a `Member` object for every new member, which accounts for a third of
-   * the time of a large join. The `alive` listener covers a member that was suspected before we
-   * began to listen.
+   * Listens for arriving members only while some seed has lost its member. Listening is costly:
+   * each `join` event needs a `Member` object, and creating those takes a third of the time of a
+   * large join.
+   *
+   * We listen for `alive` too. A seed's new member may already be listed as suspected, and then
+   * causes no `join` event.
    */
   private listenWhileVacant(): void {
     const { emitter } = this.node.events

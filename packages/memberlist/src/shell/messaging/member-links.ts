@@ -69,8 +69,8 @@ export class MemberLinks implements AsyncDisposable {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED
    */
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
-    // Node also accepts a port that is a string of digits. Reject non-numeric values here, because
-    // Node's own error message would print the value.
+    // Reject a non-numeric port ourselves, because Node's error would print the value, which may be
+    // a misplaced secret. A string of digits is allowed, since Node accepts it.
     if (Number.isNaN(Number((port as unknown) ?? 0))) throw badSetting('port', port, 'a number')
     calls.check('MemberLinks.open', arguments, list.internal.mistakes)
     const answers = new Map<string, LinkAnswer>()

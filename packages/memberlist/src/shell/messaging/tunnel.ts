@@ -62,8 +62,8 @@ export class Tunnel {
   /** The protocol that delivered the packet which the engine is currently handling. */
   private arrivedBy: 'udp' | 'tcp' | undefined
   /**
-   * If this callback is set, an outgoing packet is passed to it and is also sent over UDP, even if
-   * the recipient's packets normally go over TCP.
+   * Set while `echo` sends its ping. The ping then goes over UDP, even to a member whose packets
+   * normally go over TCP. This callback also receives the packet.
    */
   private divert: ((packet: Uint8Array) => void) | undefined
 
@@ -167,10 +167,11 @@ export class Tunnel {
   }
 
   /**
-   * Whether to send packets over TCP to all members, and not only to those known to need it. That
-   * requires that no datagram has arrived for a while. It also requires either that some member
-   * already needs TCP, or that we cannot wait for a probe to test UDP, because we are leaving or
-   * checking for a name conflict.
+   * Whether UDP may be blocked altogether, so that packets to any member should also go over TCP.
+   *
+   * A period without datagrams is not enough, because probes normally find out which members need
+   * TCP. We act on it only if some member already needs TCP, or if we cannot wait for a probe. We
+   * cannot wait while leaving, or while checking for a name conflict.
    */
   private isUdpInDoubt(): boolean {
     const { clock, engine, delegate } = this.parts

@@ -35,9 +35,11 @@ export interface Delegate {
   /** Whether `merge` is called only when joining (as in Go, the default), or always. */
   mergeWhen?: 'join' | 'always' | undefined
   /**
-   * Go `AliveDelegate.NotifyAlive`: return true to accept this alive message, or false to ignore it.
-   * Any other result causes a warning. Returning nothing accepts the message, unless the hook is
-   * async. Other values refuse it.
+   * Return true to accept this alive message, or false to ignore it. Go:
+   * `AliveDelegate.NotifyAlive`.
+   *
+   * Any other result causes a warning. The message is then ignored, with one exception: it is
+   * accepted if a synchronous hook returns nothing.
    */
   alive?(member: Member): boolean | Promise<boolean>
   /**
