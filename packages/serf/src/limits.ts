@@ -1,6 +1,6 @@
 /**
- * The limits of the Serf layer. The limits in bytes apply to the encoded message, and those for
- * sending are Serf's defaults.
+ * The limits of the Serf layer. A size in bytes is the size of the encoded message. The maximum
+ * sizes of the messages that we send are Serf's defaults.
  */
 export const serfLimits = {
   /** The maximum size of a user event that we send. A larger event fails with ERR_TOO_LARGE. */
@@ -12,7 +12,10 @@ export const serfLimits = {
   queryBytes: 1_024,
   /** The maximum size of a response that we send. A larger response fails with ERR_TOO_LARGE. */
   responseBytes: 1_024,
-  /** The maximum size of a received message. Serf cannot be configured to send larger ones. */
+  /**
+   * The maximum size of a received message. It is the largest user event that Serf can be
+   * configured to send.
+   */
   receivedBytes: 9 * 1_024,
   /**
    * The maximum number of msgpack values in the Serf state of a push/pull. Each member takes two
@@ -30,8 +33,8 @@ export const serfLimits = {
    */
   historyEntries: 2_048,
   /**
-   * Keeps a burst of events from outrunning gossip. New events wait in the queue while one of our
-   * events is still being gossiped whose Lamport time is at least this far behind the clock.
+   * Keeps a burst of events from outrunning gossip. If we are still gossiping one of our events
+   * after this many Lamport ticks, our newer events wait in the queue.
    */
   gossipedTicks: 128,
   /**

@@ -23,9 +23,9 @@ export const serfSettings = {
 } as const
 
 /**
- * The warning for a delegate protocol version that Serf refuses. We only warn and do not correct
- * the version, because a corrected member could not join an existing cluster of Node members that
- * uses the wrong one.
+ * Returns the warning for a delegate protocol version that Serf refuses. We do not override the
+ * setting, because an existing cluster of Node members may use that version. With another version,
+ * this member could not join them.
  */
 export function protocolWarning(version: number): string {
   return (
@@ -61,7 +61,10 @@ export interface SerfCreateOptions extends Omit<CreateOptions, 'meta' | 'delegat
     | undefined
 }
 
-/** `SerfCreateOptions` with `secretKey` as bytes only, for code that reads these options. */
+/**
+ * The same options as `SerfCreateOptions`, except that `secretKey` must be bytes. Use this type in
+ * code that reads the options.
+ */
 export interface SerfOptions extends SerfCreateOptions {
   readonly secretKey?: Uint8Array | undefined
 }
@@ -87,7 +90,7 @@ export interface QueryOptions {
    * of members. With the default gossip interval, that is 3.2 s for up to nine members.
    */
   readonly timeoutMs?: number | undefined
-  /** Stops waiting for replies when it fires. Default: none. */
+  /** Aborting this signal stops the wait for replies. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 

@@ -54,8 +54,8 @@ const LINGER_INTERVALS = 5
 export interface SerfStats {
   readonly clocks: Readonly<Record<'member' | 'event' | 'query', number>>
   /**
-   * Counts, by reason, of received messages that were dropped, messages that were missed, and our
-   * own events that were not sent.
+   * The number of lost messages, by reason. It covers messages that we dropped on arrival, messages
+   * that never reached us, and our own events that we could not send.
    */
   readonly dropped: Readonly<Partial<Record<DropReason, number>>>
 }
@@ -209,9 +209,11 @@ export class Serf implements AsyncDisposable {
 
   /**
    * Gossips a user event to all members, including this one. In a burst, the events are queued and
-   * sent in turn. Events that are sent before `join` has succeeded wait for it for up to a minute.
-   * If another member joins this one before any call of `join`, the waiting events reach only
-   * members that ask for a replay.
+   * sent in turn.
+   *
+   * You can send events before `join` has succeeded. They stay queued for up to a minute. But if
+   * another member joins this one before you call `join`, the queued events are not gossiped. Only
+   * members that ask for a replay get them.
    * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   userEvent(
@@ -292,9 +294,7 @@ export class Serf implements AsyncDisposable {
   async leave({
     timeoutMs = BROADCAST_TIMEOUT_MS,
   }: {
-    /**
-     * How long to wait until the queued events and the leave have been gossiped. Default: 5,000.
-     */
+    /** The maximum time for gossiping the queued events and the leave message. Default: 5,000. */
     readonly timeoutMs?: number | undefined
   } = {}): Promise<void> {
     checkTimeout(timeoutMs)
@@ -436,9 +436,9 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Waits until our queued events have been gossiped. If we have no peers yet, it waits only while
-   * a join is running. The events are sent at the normal rate of gossip, because the other members
-   * relay them at that rate.
+   * Waits until our queued events have been gossiped. Without peers, it waits only while a join is
+   * in progress. We do not speed up gossip for this, since the other members would not relay the
+   * events any faster.
    */
   private async gossipEvents(deadline: number): Promise<void> {
     const isOwed = (): boolean => this.engine.outbox.size > 0 && (this.hasPeers || this.joins > 0)

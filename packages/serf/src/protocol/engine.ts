@@ -109,9 +109,8 @@ export class SerfEngine {
     this.outbox.found()
     const state = this.members.state()
     const intentTimes = new Map(state.intentTimes)
-    // Leave out our own time while we are leaving. Peers treat each time in this map as a join
-    // intent (a message that the member joined), and would then ignore our leave intent, which has
-    // the same time, as old.
+    // While we are leaving, omit our own entry. A peer would read the entry as a join at that
+    // Lamport time. Our leave message has the same time, so the peer would then ignore it as old.
     if (this.self.status === 'leaving') intentTimes.delete(this.name)
     return encodeState({
       intentTimes,
@@ -143,10 +142,10 @@ export class SerfEngine {
     this.events.clock.witness(state.eventTime - 1)
     this.queries.history.clock.witness(state.queryTime - 1)
     this.mergeIntents(now, state)
-    // Announce our join after the first merge, because only then is our Lamport clock ahead of the
-    // join and leave messages of an earlier process with our name. Announce it again if the peer
-    // has a later time for us than we do: the peer then has a leave message about us that we never
-    // received.
+    // Our join message must be newer than any join or leave of an earlier process with our name.
+    // Our Lamport clock is ahead of those only after the first merge, so announce the join then.
+    // The peer may also hold a leave message about us that we never received. Its time for our name
+    // is then later than ours, and we announce the join again.
     const isOutdated = (state.intentTimes.get(this.name) ?? 0) > this.members.timeOf(this.name)
     if (!this.hasSynced || isOutdated) this.announce(now)
     this.hasSynced = true
@@ -158,8 +157,9 @@ export class SerfEngine {
   private mergeIntents(now: number, { intentTimes, left }: State): void {
     for (const [name, time] of intentTimes) {
       if (!left.has(name)) this.takeIntent(now, { type: 'join', name, time, prune: false })
-      // Skip members that we already know as left. Applying their leave again would raise its time
-      // with every push/pull, until it overrode a later join.
+      // A leave from a push/pull gets the peer's Lamport time plus one, so skip members that we
+      // already list as left. Otherwise the time would grow with every push/pull, until the old
+      // leave overrode a later join.
       else if (this.members.get(name)?.status !== 'left') {
         this.takeIntent(now, { type: 'leave', name, time: time + 1, prune: false })
       }

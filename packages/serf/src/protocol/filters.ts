@@ -6,8 +6,8 @@ import type { SerfMember } from './membership.ts'
 type Predicate = (member: Pick<SerfMember, 'name' | 'tags'>) => boolean
 
 /**
- * How much a Unicode class or range adds to the estimated size of an expression. Compiling one
- * scans Unicode tables, which takes as long as matching this many characters.
+ * Unicode classes and ranges are short to write but slow to compile, because the compiler scans
+ * Unicode tables. So each one counts as this many characters in the size of an expression.
  */
 const UNICODE_CLASS_SIZE = 64
 const UNICODE_RANGE_SIZE = 512

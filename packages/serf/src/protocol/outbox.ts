@@ -12,11 +12,13 @@ interface Waiting {
 /**
  * The queue of the user events that this member sends.
  *
- * Every Serf member drops an event whose Lamport time is more than 512 ticks behind its clock.
- * Gossip sends the newest events first, so in a burst the first events could become too old before
- * they are sent. An event therefore gets its final time only when it can be gossiped at once. That
- * is the case when our clock has caught up with the cluster's clock, and gossip has caught up with
- * our earlier events.
+ * A Serf member drops an event whose Lamport time is more than 512 ticks behind its clock. Gossip
+ * sends the newest events first, so the first events of a burst could become too old before they
+ * are sent.
+ *
+ * To prevent that, an event gets its final Lamport time only when it leaves this queue. It waits
+ * here until we have learned the cluster's clock, and until gossip has caught up with our earlier
+ * events.
  */
 export class SerfOutbox {
   /**
@@ -89,8 +91,8 @@ export class SerfOutbox {
   }
 
   /**
-   * Drops all events that are queued or still being gossiped. They count as unsent, unless this
-   * member never tried to join and was never contacted.
+   * Drops all events that are queued or still being gossiped, and counts them as unsent. In the
+   * phase `alone` there is no cluster to send them to, so they are not counted.
    */
   close(): void {
     this.drop(this.size)

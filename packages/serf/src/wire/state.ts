@@ -1,5 +1,5 @@
-// Encodes and decodes the state that Serf adds to a push/pull, from which members catch up on
-// gossip that they missed.
+// Encodes and decodes the state that Serf adds to a push/pull. Members use this state to catch up
+// on gossip that they missed.
 import { limits } from '@hearsay/memberlist'
 import { serfLimits } from '../limits.ts'
 import { asName, type EventMessage } from './messages.ts'
