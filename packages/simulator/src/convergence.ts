@@ -33,7 +33,10 @@ export class AgreementWatch {
   }
 }
 
-/** Whether each of these members sees exactly these members as alive, with their current state. */
+/**
+ * Whether the members in `live` agree. Each must list exactly this group as alive, and know every
+ * member's current incarnation and record.
+ */
 function agreesIn(live: readonly SimulatedMember[]): boolean {
   // Compare the member counts first. That is cheap, and usually enough to find a disagreement.
   for (const { running } of live) {

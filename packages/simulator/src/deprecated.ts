@@ -23,8 +23,8 @@ export const deprecatedRules = [
 ] as const
 
 /**
- * @deprecated Use `beyondGo`. Setting all of these switches to false turns `beyondGo` off. Any
- * other combination has no effect.
+ * @deprecated Use `beyondGo`. If a scenario sets every deprecated rule to false, `beyondGo` is
+ * turned off. Any other combination has no effect.
  */
 type DeprecatedRules = { readonly [Name in (typeof deprecatedRules)[number]]?: boolean }
 

@@ -11,14 +11,15 @@ const BASE_BYTES = 120e6
 /** The memory of one member with its engine, queues and counters. */
 const BYTES_PER_MEMBER = 60e3
 /**
- * The memory of one member's entry for another: the table's columns, the probe list, and queued
- * messages.
+ * The memory that a member needs for each peer: a row in its member table, a place in its probe
+ * list, and queued messages.
  */
 const BYTES_PER_PAIR = 50
 /** The additional memory that the checkers use for each pair of members. */
 const CHECKED_BYTES_PER_PAIR = 600
 /**
- * In a run with a topic, the memory of the links for each pair of members, and for each open link.
+ * The additional memory that links need in a run with a topic. One part grows with the number of
+ * member pairs, and the other with the number of open links.
  */
 const TOPIC_BYTES_PER_PAIR = 400
 const BYTES_PER_LINK = 10e3

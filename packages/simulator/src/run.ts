@@ -127,8 +127,8 @@ export interface Measures {
   readonly topic: TopicMeasure
   readonly traffic: Traffic
   /**
-   * How long after their start all members first knew each other, in a scenario with `start:
-   * 'bootstrap'`. Undefined if they never did.
+   * How long the members took to find each other, in a scenario with `start: 'bootstrap'`.
+   * Undefined if they never all knew each other.
    */
   readonly bootstrapMs: number | undefined
   /**
@@ -167,9 +167,11 @@ export interface CrashMeasure {
 
 /**
  * Counts how often a live member was declared failed. In the field names, `about` is the accused
- * member and `at` is the observer. Each is "disturbed" if a fault had hit it (a pause, slowness,
- * loss, a partition or a jump of its monotonic clock) or it forged messages, and "healthy"
- * otherwise.
+ * member and `at` is the observer.
+ *
+ * A member is "disturbed" once it has forged messages or a fault has hit it. Such faults are
+ * pauses, slowness, loss, partitions and jumps of its monotonic clock. All other members are
+ * "healthy".
  */
 export interface FalsePositives {
   aboutHealthyAtHealthy: number

@@ -34,7 +34,10 @@ export type Step = { readonly at: Time } & (
        * members are gone when the faults end, however, the first one is restarted.
        */
       readonly downMs?: Time
-      /** Whether the new process knows the members that the old one knew. Default: false. */
+      /**
+       * Whether the new process remembers the old process's peers and key/value data. Default:
+       * false.
+       */
       readonly memory?: boolean
       /**
        * If true, only the process dies, as with `kill -9`: its host closes its connections and
@@ -70,9 +73,9 @@ export type Step = { readonly at: Time } & (
   /** Adds a delay to everything that these members send and receive. */
   | { readonly do: 'slow'; readonly who: Choice; readonly extraMs: Range; readonly forMs?: Time }
   /**
-   * Partitions the network. With `whole`, these members and all others cannot reach each other.
-   * With `partial`, only these members and `from` cannot. With `one-way`, these members receive
-   * nothing from the others.
+   * Partitions the network. `whole` separates the members in `who` from all others. `partial`
+   * separates them only from the members in `from`. With `one-way`, they can still send, but
+   * receive nothing from the others.
    */
   | {
       readonly do: 'partition'
@@ -168,7 +171,7 @@ export type CheckerName =
   | 'replicas-converge'
   | 'topics-delivered'
 
-/** Describes a run completely, together with a seed. Plain JSON. */
+/** A scenario is plain JSON. Together with a seed, it describes a run completely. */
 export interface Scenario {
   readonly name: string
   readonly nodes: number
@@ -176,8 +179,8 @@ export interface Scenario {
   readonly settings: Partial<Settings>
   readonly rules: ScenarioRules
   /**
-   * With `bytes`, streams are encoded as on a real network, and have the size that they would have
-   * there. With `messages`, they skip compression, so they have the size of the plain message.
+   * How streams are simulated. `bytes` encodes them as on a real network, so their sizes are
+   * realistic. `messages` skips compression, and counts the size of the plain message.
    */
   readonly mode: 'bytes' | 'messages'
   readonly network: Network
@@ -194,9 +197,9 @@ export interface Scenario {
   /** How long faults last. Then the network is healed, and every pause ends. */
   readonly safetyMs: number
   /**
-   * How long after the faults end all members must agree. Default: `livenessBoundMs` of the
-   * settings, plus extra time for a key/value store or a topic. With 0, the run ends while the
-   * faults are still active, and the final checks are skipped.
+   * How much time the members get to agree once the faults have ended. Default: `livenessBoundMs`
+   * of the settings, plus extra time for a key/value store or a topic. With 0, the run ends while
+   * the faults are still active, and the final checks are skipped.
    */
   readonly livenessMs?: number
   /**

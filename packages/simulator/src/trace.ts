@@ -59,8 +59,8 @@ function membersIn({ member, text }: Violation): ReadonlySet<number> {
 }
 
 /**
- * Whether one member in `members` emitted this event about a member in `members`. Completed pings
- * are left out, since they change no member's state.
+ * Whether the event shows how the given members see each other. Completed pings are left out, since
+ * they change no member's state.
  */
 function isBelief(event: RunEvent, members: ReadonlySet<number>): boolean {
   return (
@@ -77,7 +77,6 @@ function concerns(event: RunEvent, members: ReadonlySet<number>, timers: boolean
     case 'arrived':
     case 'lost':
     case 'stream':
-      // Show the packets and streams whose receiver is in `members`.
       return members.has(event.to) || (members.has(event.from) && members.has(event.to))
     case 'told':
     case 'rejected':

@@ -1,14 +1,13 @@
 import type { Checked, Checker } from './checker.ts'
 
 /**
- * An engine may have `OWN_TIMERS` pending timers for its periodic tasks, its own probe and the
- * pings that it relays. It may have `TIMERS_FOR_EACH_MEMBER` more for each member that it knows,
- * which covers suspicions.
+ * The limit on an engine's pending timers has two parts. The fixed part covers periodic tasks, the
+ * engine's own probe and relayed pings. The part for each known member covers suspicions.
  */
 const OWN_TIMERS = 64
 const TIMERS_FOR_EACH_MEMBER = 8
 
-/** Bounded memory: every queue and table stays within its documented limit. */
+/** Bounded memory: an engine's member table, queues and timers stay within their limits. */
 export function bounded(world: Checked): Checker {
   return {
     look() {

@@ -56,8 +56,8 @@ export function stayed({ members }: Checked): SimulatedMember[] {
 }
 
 /**
- * Whether a member has no way to find the cluster: it knows no peer, and no running member has one
- * of its join addresses.
+ * Whether a member has no way to find the cluster: it knows no peer, and none of its join addresses
+ * leads to a running member.
  */
 function isStranded(member: SimulatedMember, live: readonly SimulatedMember[]): boolean {
   if (live.length === 1 || member.running.size > 1) return false

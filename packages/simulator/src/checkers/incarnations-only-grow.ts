@@ -9,9 +9,11 @@ interface KnownIncarnation {
 }
 
 /**
- * Incarnations only grow: the incarnation that a process knows for a member, including itself,
- * never decreases. The check starts afresh when a name is forgotten or moves to another address,
- * because a new member may reuse the name of one that was forgotten, left, or has long been dead.
+ * Incarnations only grow: a process never lowers the incarnation that it knows for a member, or for
+ * itself.
+ *
+ * A new member may reuse the name of a departed one, with a lower incarnation. So the check starts
+ * afresh when a name is forgotten or moves to another address.
  */
 export function incarnationsOnlyGrow(world: Checked): Checker {
   /**

@@ -8,10 +8,12 @@ import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
 const UNDER_WAY_MS = 60_000
 
 /**
- * No resurrection: once all running members know that a member crashed, and old messages have
- * arrived, no member lists the crashed one again until it restarts. A member that was cut off and
- * missed the crash may convince others that the crashed member is alive, so the check begins only
- * when all members know. A member is exempt if a hostile member has forged messages about it.
+ * No resurrection: after the cluster has learned of a crash, no member lists the crashed member
+ * again until it restarts.
+ *
+ * A member that missed the crash may still convince others that the crashed member is alive, and so
+ * may an old message. So the check begins only when all running members know of the crash and old
+ * messages have arrived. It skips members that a forged message has named.
  */
 export function noResurrection(world: Checked): Checker {
   /** For each crashed member, the time since which all others agree that it is gone. */

@@ -5,9 +5,12 @@ import { type Checked, type Checker, stayed } from './checker.ts'
 
 /**
  * Topic delivery: a subscriber gets each publisher's messages in order and once. If a message is
- * missing, a gap is reported before the next message. In the end, the subscriber has the last
- * message of every publisher that is still running. If a publisher has stopped, the subscriber must
- * have its last message, a gap report, or no message from it at all.
+ * missing, a gap is reported before the next message. Messages from before the subscription do not
+ * count as missing.
+ *
+ * In the end, the subscriber has the last message of every publisher that is still running. If a
+ * publisher has stopped, the subscriber must have its last message, a gap report, or no message
+ * from it at all.
  */
 export function topicsDelivered(
   world: Checked & Pick<TopicWorld, 'topicRecords' | 'topicMembers'>,
@@ -41,10 +44,9 @@ function problemWith(to: TopicRecord, from: TopicRecord, number: number): string
   if (number <= last) return `got message ${number} of ${from.name} after message ${last}`
   const missingAt = from.publishedAt[number - 2]
   if (missingAt < to.subscribedAt || hadGap(to, from, missingAt)) return undefined
-  // At first contact, the subscriber decides whether it has missed a message from the message's
-  // age, which the publisher measures on its own clock. If that clock has jumped since the
-  // publication, the message can look older than the subscription, so we do not demand a gap
-  // report.
+  // At first contact, a subscriber reports a gap only if the missed message is younger than the
+  // subscription. The publisher measures the message's age on its own clock. A jump of that clock
+  // can make the message look too old, so we do not demand a gap report then.
   if (last === 0 && missingAt <= from.jumpedAt) return undefined
   return `missed message ${number - 1} of ${from.name}, and no gap was reported`
 }

@@ -16,8 +16,8 @@ export class Director {
   /** The pending restarts: by member index, the function that starts the member again. */
   readonly starting = new Map<number, () => void>()
   /**
-   * Actions that run after the faults have ended, shortly before the final checks. Each step of the
-   * scenario adds at most one.
+   * Actions to run shortly before the final checks, when the cluster has had time to recover. Each
+   * step of the scenario adds at most one.
    */
   readonly afterRecovery: (() => void)[] = []
   private readonly changes = new Set<Partial<Network>>()

@@ -21,8 +21,8 @@ import type { World } from '../world/world.ts'
  */
 const GHOSTS = 8
 /**
- * Nonexistent members in forged messages get the addresses of this member index and the following
- * ones, which no real member has.
+ * Forged messages need addresses for members that do not exist. Those addresses start at this
+ * member index, so real members do not have them in a run of up to 60,000 members.
  */
 const GHOST_HOSTS_FROM = 60_000
 

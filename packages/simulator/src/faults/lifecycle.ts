@@ -52,8 +52,9 @@ export function crash(world: World, member: SimulatedMember, hostLives = false):
 }
 
 /**
- * Starts a new process for a member. The process joins the configured seeds and, if `remembered` is
- * given, also members that the old process knew, up to `ADDRESSES_TO_JOIN` addresses in all.
+ * Starts a new process for a member, and joins the seeds. `remembered` lists the addresses of peers
+ * that the old process knew. The new process joins those too, but tries at most `ADDRESSES_TO_JOIN`
+ * addresses in all.
  */
 export function restart(
   world: World,

@@ -54,8 +54,8 @@ export interface Task<Outcome> {
 }
 
 /**
- * Like `runJobs`, for tasks of another worker file: it receives `{ id, task }` and posts `{ id,
- * type: 'outcome', outcome }`.
+ * Like `runJobs`, but runs tasks in a custom worker script. The script receives `{ id, task }`, and
+ * must post `{ id, type: 'outcome', outcome }`.
  */
 export async function runTasks<Outcome>(
   worker: URL,

@@ -12,7 +12,8 @@ import { settingsSection } from './settings-section.ts'
 import { beliefs, messageKinds, type Timeline } from './timeline.ts'
 
 /**
- * The run that the report draws in detail: its timeline, and the results of its set of settings.
+ * The run that the report draws in detail. `outcome` holds the settings that the run used, and the
+ * results of all runs with those settings.
  */
 export interface Picture {
   readonly timeline: Timeline

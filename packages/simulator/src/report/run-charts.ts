@@ -17,8 +17,8 @@ export function runCharts(outcomes: readonly Outcome[]): Chart[] {
 }
 
 /**
- * The maximum number of series in a chart, since readers cannot tell more apart. Further candidates
- * appear only in the table.
+ * The maximum number of series in a chart, since readers cannot tell more apart. These charts leave
+ * out any further candidates.
  */
 const SERIES = 6
 
@@ -99,8 +99,8 @@ function trafficChart(outcomes: readonly Outcome[]): Chart | undefined {
 }
 
 /**
- * Combines the traffic of all runs for each second, as the mean of the means or the highest
- * maximum.
+ * Combines the traffic of all runs into one point per second. The runs' means are averaged. For
+ * `max`, the highest value of any run is used.
  */
 function bySecond(runs: readonly RunSummary[], field: 'mean' | 'max'): [number, number][] {
   const seconds = Math.min(...runs.map(({ bytesBySecond }) => bytesBySecond.length))

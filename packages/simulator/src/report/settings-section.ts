@@ -6,7 +6,7 @@ import { settingsOf } from '../world/world.ts'
 import { markup } from './chart/svg.ts'
 
 /**
- * Lists all settings of the runs, and marks those that any candidate's scenario sets explicitly.
+ * Lists all settings of the runs. A setting is marked if at least one scenario sets it explicitly.
  */
 export function settingsSection(outcomes: readonly Outcome[]): string {
   const all = outcomes.map(({ scenario }) => settingsOf(scenario))

@@ -29,8 +29,8 @@ export interface Timeline {
   readonly isJoined: boolean
   readonly beliefs: readonly (readonly [member: number, atMs: number, belief: number])[]
   /**
-   * The recorded packets. `kind` is an index of `messageKinds`. `about` is 1 if the packet has a
-   * suspect, alive or dead message about the member `subject`.
+   * The recorded packets. `kind` is an index into `messageKinds`. `about` is 1 if the packet says
+   * that the timeline's chosen member is suspect, alive or dead.
    */
   readonly messages: readonly Message[]
   /**
@@ -51,17 +51,14 @@ type Message = readonly [
   isLost: 0 | 1,
 ]
 
-/**
- * The message kinds from this index on, except `user`, announce a member's state: suspect, alive
- * and dead.
- */
+/** The kinds `suspect`, `alive` and `dead` announce a member's state. They start at this index. */
 const FIRST_NEWS = messageKinds.indexOf('suspect')
 const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
 const MAX_FAULTS = 2_000
 /**
- * The recording of packets starts this long before the time of interest. That time is the
- * recorder's `fromMs` or, if no member was chosen in advance, the first fault that hits a member.
+ * A recorder that is given a member starts to record packets this long before its `fromMs`. Without
+ * a member, it starts at the first fault that hits one.
  */
 const LEAD_MS = 1_000
 
@@ -153,7 +150,8 @@ export class TimelineRecorder {
     if (this.faults.length >= MAX_FAULTS) return
     const isAbout = this.subject !== undefined && members.includes(this.subject)
     this.faults.push([rounded(at), text, isAbout ? 1 : 0])
-    // A crashed member has no view of the cluster, so record that it no longer knows its own state.
+    // A crashed member has no view of the cluster, so its own row in the timeline becomes
+    // `unknown`.
     const isRunning = !/crash/.test(text)
     if (isAbout && !isRunning) this.beliefs.push([this.subject ?? 0, rounded(at), 0])
   }

@@ -13,8 +13,8 @@ export interface RunSummary {
   readonly faults: readonly string[]
   readonly figures: RunFigures
   /**
-   * For each detected crash, up to 1,000 of them, the time until the first member declared the
-   * failure.
+   * The time from each crash until the first member declared the failure. Only the first 1,000
+   * detected crashes are listed.
    */
   readonly firstDetectionsMs: readonly number[]
   readonly detectionsByAllMs: readonly number[]
@@ -44,8 +44,7 @@ const CURVE_POINTS = 101
  */
 export function summarize(result: RunResult, { safetyMs, steps }: Scenario): RunSummary {
   const { seed, hash, virtualMs, complete, violations, faults, measures } = result
-  // Traffic is evaluated until the faults end at `safetyMs`, or until the run stopped if that was
-  // earlier.
+  // The faults end at `safetyMs`, but the run may have stopped before that.
   const measuredMs = Math.min(safetyMs, virtualMs)
   const traffic = firstWindows(measures.traffic, Math.ceil(measuredMs / measures.traffic.windowMs))
   const reached = Float64Array.from(measures.spreads.flatMap(({ reachedMs }) => reachedMs)).sort()
@@ -76,7 +75,7 @@ export function summarize(result: RunResult, { safetyMs, steps }: Scenario): Run
 
 /**
  * Whether a step crashes members and restarts them. A member may be back before its crash is
- * detected, so a run with such a step does not report detection times.
+ * detected, so a run with such a step gets no detection times in its `figures`.
  */
 function comesBack(step: Step): boolean {
   return step.do === 'restart-all' || (step.do === 'crash' && step.downMs !== undefined)

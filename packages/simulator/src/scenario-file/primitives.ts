@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-// The error message of each schema says which values it accepts. `read.ts` adds the path and the
+// The error message of each schema says which values it accepts. `explain.ts` adds the path and the
 // rejected value.
 
 const DAY_MS = 86_400_000

@@ -23,8 +23,8 @@ export function bootstrapEstimate<Value>(
 }
 
 /**
- * Returns a generator of whole numbers below the bound. It always yields the same sequence
- * (mulberry32).
+ * Returns a function that draws random integers from 0 to `below` - 1 (mulberry32). The seed is
+ * fixed, so the sequence is always the same.
  */
 function drawer(below: number): () => number {
   let state = 0x5eed

@@ -54,8 +54,9 @@ export function percentileEstimate(
   const sorted = Float64Array.from(values).sort()
   const count = sorted.length
   const tail = (1 - confidence) / 2
-  // The r-th smallest value is below the true percentile exactly if at least r of the values are.
-  // The number of such values is binomially distributed, so the probability is 1 - binomial(r - 1).
+  // The number of values below the true percentile is binomially distributed. The r-th smallest
+  // value is a wrong lower bound if that number is less than r. So take the highest rank at which
+  // this risk is at most `tail`. The upper bound is found in the same way, from the other end.
   const lowRank = highestRank(count, (rank) => binomial(rank - 1, count, share) <= tail)
   const highRank =
     count + 1 - highestRank(count, (back) => 1 - binomial(count - back, count, share) <= tail)

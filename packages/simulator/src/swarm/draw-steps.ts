@@ -215,8 +215,8 @@ function some(draws: Generator, nodes: number, most: number): Choice {
 }
 
 /**
- * Draws whether a crashed member restarts, as most do, and if so, when and whether it remembers its
- * peers.
+ * Draws what happens after a crash. Most members restart after a random delay, and half of those
+ * remember their peers.
  */
 function comesBack(draws: Generator): { downMs?: number; memory?: boolean } {
   if (draws.chance(0.3)) return {}

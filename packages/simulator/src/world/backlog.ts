@@ -3,7 +3,7 @@ import type { TimerEvent } from './world-event.ts'
 
 /** The work that piles up while a process is paused. */
 export class PausedWork {
-  /** The packets and streams that other members have sent to the paused process. */
+  /** The packets, streams and callbacks that wait for the paused process. */
   readonly arrived: SocketBuffer = new SocketBuffer()
   /** The timers that expired during the pause and have not fired yet. */
   readonly timers: TimerEvent[] = []

@@ -12,7 +12,7 @@ export class Measuring {
   bootstrapMs: number | undefined
   convergenceMs: number | undefined
   private readonly crashes: CrashWatch[] = []
-  /** The last crash of each member, as long as some observer has not noticed it. */
+  /** The crashes that some observer has not noticed yet, by the index of the crashed member. */
   private readonly open = new Map<number, CrashWatch>()
   private viewChanges = 0
   private readonly wronglyFailed: Uint32Array

@@ -131,7 +131,8 @@ export class SimulatedMember implements Effects {
   private highestIncarnation = 0
   private backlog = new PausedWork()
   /**
-   * Whether the current pause stops only network traffic, so that the engine's timeouts still fire.
+   * Whether the current pause stops only network traffic. In such a pause, the engine's timeouts
+   * still fire.
    */
   private hasTimeouts = false
 
@@ -374,10 +375,11 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Ends a pause, and handles the timers that expired during it as a real `Memberlist` does. If
-   * they are late enough (see `judgeLateness`), the sockets are read first, since an awaited ack
-   * may be there. If they are later still, the engine is also notified of a stall before they fire.
-   * With Go's rules, the timers always fire first.
+   * Ends a pause, and handles the overdue timers as a real `Memberlist` does (see `judgeLateness`).
+   *
+   * An ack may have arrived during the pause, so the sockets are read first unless the timers are
+   * only slightly late. After a long pause, the engine is also told about the stall before the
+   * timers fire. With Go's rules, the timers always fire first.
    */
   wake(): void {
     if (!this.isPaused || this.engine === undefined) return

@@ -51,7 +51,7 @@ const SMALL_TABLE = 64
 export class StateMessage implements StreamContent {
   readonly userState: Uint8Array
   readonly join: boolean
-  /** A digest of the member table in hexadecimal, and the table's size. */
+  /** A digest of the member table, in hexadecimal. */
   readonly digest: string
   private readonly size: number
   private readonly isAllAlive: boolean
@@ -101,8 +101,8 @@ export class StateMessage implements StreamContent {
   isKnownTo({ running }: { readonly running: Engine }): boolean {
     if (this.size <= SMALL_TABLE || !this.isAllAlive) return false
     const { isAllAlive, isQuiet } = tableOf(running)
-    // Even a merge of equal tables has an effect if the receiver has queued gossip: it can show the
-    // receiver that some of that gossip has already spread. So the queue must be empty too.
+    // The receiver must also have no membership gossip queued. Otherwise even a merge of equal
+    // tables has an effect: the receiver can learn that some of its gossip has already spread.
     return isAllAlive && isQuiet && this.digest === digestOf(running)
   }
 }

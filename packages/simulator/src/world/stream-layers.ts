@@ -21,7 +21,7 @@ const OPENED_UP_TO_BYTES = 64 * 1024
 /** The cache of message sizes is cleared when it reaches this many entries. */
 const MAX_KNOWN_SIZES = 4_096
 
-/** A message as its receiver reads it: the bytes from start to end follow the type byte. */
+/** A message as its receiver reads it. `start` and `end` mark the body, without the type byte. */
 export type Received = Pick<StreamMessage, 'bytes' | 'start' | 'end'>
 
 /** The settings that decide whether streams are compressed and encrypted. */

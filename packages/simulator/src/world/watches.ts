@@ -2,8 +2,8 @@ import type { Engine, WatchReport, WatchStream, WatchStreams } from '@hearsay/me
 import { Exchange, type Host, type NetworkWorld } from '@hearsay/virtual'
 
 /**
- * The sizes on the wire of the request that opens a crash-detection stream, without the member's
- * name, and of its reply.
+ * The sizes of the request and the reply that open a crash-detection stream. The request also
+ * carries a member's name, which is counted separately.
  */
 const REQUEST_BYTES = 40
 const ANSWER_BYTES = 1
@@ -78,8 +78,9 @@ export class SimulatedWatches implements WatchStreams {
   }
 
   /**
-   * Closes the crash-detection streams that a dead process had opened. If its host is still up, the
-   * kernel also closes the incoming ones, which alerts the members at their other end.
+   * Closes the crash-detection streams that this process opened, because it has died. If its host
+   * is still up, the kernel also closes the streams that other members opened to it. That alerts
+   * those members.
    */
   end(hostLives: boolean): void {
     for (const stream of this.outbound.keys()) this.close(stream)

@@ -78,9 +78,9 @@ export class World implements Checked, MemberWorld, TopicWorld {
    */
   skipsKnownStates = true
   /**
-   * Whether the cluster has formed. A cluster that starts joined has formed at virtual time 0, and
-   * any other once all members know each other. Joins, failures and leaves are counted only from
-   * then on.
+   * Whether the cluster has formed. Joins, failures and leaves are counted only from then on. With
+   * `start: 'joined'`, that is at virtual time 0. Otherwise it is when all members first know each
+   * other.
    */
   isSettled = false
   /**
@@ -223,8 +223,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
     hash.word(to.index)
     hash.kind(kind)
     hash.kind(phase)
-    // Add the content to the run's hash. A request was already added in the phase `opened`, so skip
-    // it when it arrives.
+    // A request is reported twice: when it is sent (`opened`) and when it arrives (`asked`). Add
+    // its content to the hash only once.
     if (phase !== 'asked') content?.addTo(hash)
     if (this.observe === undefined) return
     const bytes = content?.bytes().length ?? 0

@@ -8,7 +8,7 @@ export interface Axis {
   readonly label: string
   readonly format: (value: number) => string
   readonly scale?: 'linear' | 'log'
-  /** The axis covers at least this range, and all marks. */
+  /** Values that the axis must include, even if no data point reaches them. */
   readonly show?: readonly number[]
 }
 

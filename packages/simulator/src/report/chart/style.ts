@@ -1,4 +1,7 @@
-/** Colours that colour-blind readers can tell apart (Okabe and Ito), with a dark variant. */
+/**
+ * The style sheet of the charts, with a dark variant. The colours are adapted from Okabe and Ito's
+ * palette for colour-blind readers.
+ */
 export const chartStyle = `
 .chart{--ground:#fff;--ink:#1f2328;--faint:#59636e;--grid:#e4e7eb;--s0:#0067a6;--s1:#b8480b;--s2:#00795a;--s3:#9a4d83;--s4:#7a5c00;--s5:#3a6f8f;font:12px system-ui,sans-serif}
 @media(prefers-color-scheme:dark){.chart{--ground:#0d1117;--ink:#e6edf3;--faint:#9aa4af;--grid:#2b323b;--s0:#5cb3ec;--s1:#f08a4b;--s2:#3fc59c;--s3:#dc9cc6;--s4:#e2bd4f;--s5:#8fc1dd}}
