@@ -38,8 +38,8 @@ export class Exchange<Answer> {
 
   /**
    * Sends the request.
-   * @param serve runs at the other end, and returns the reply or undefined for none. We do not keep
-   * this function until the deadline, because it may hold a large request.
+   * @param serve runs at the other end, and returns the reply, or undefined for none. It may hold a
+   * large request in memory, so we do not store it in this object, which lives until the deadline.
    */
   ask(serve: () => Answer | undefined): void {
     const { world, to, deadline } = this

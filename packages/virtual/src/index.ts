@@ -1,4 +1,4 @@
-// Virtual time and network, for the simulator, `hearsay/testing` and the tests of every layer.
+// Virtual time and network, for the simulator, `hearsay/testing` and this repository's tests.
 
 export * from './conditions.ts'
 export * from './delay.ts'

@@ -7,8 +7,7 @@ export interface LinkFault {
 }
 
 /**
- * A fault that drops all traffic between chosen pairs of members. Each direction is cut separately,
- * so a pair has at most two entries.
+ * A fault that drops all traffic between chosen pairs of members. Each direction is cut separately.
  */
 export class CutLinks implements LinkFault {
   private readonly ways = new Set<string>()

@@ -43,7 +43,9 @@ export class VirtualMachine {
   readonly sockets = new Set<VirtualSocket>()
   /** A firewall silently drops packets and new connections to these ports. */
   readonly filteredPorts = new Set<number>()
-  /** A firewall silently drops this machine's outgoing traffic to these ports. */
+  /**
+   * A firewall silently drops this machine's outgoing packets and new connections to these ports.
+   */
   readonly filteredOutboundPorts = new Set<number>()
   /**
    * Simulates a firewall that rejects traffic, or a proxy that is down. With `streams`, incoming
@@ -60,9 +62,9 @@ export class VirtualMachine {
     this.index = index
     this.host = host
     const former = world.machines.get(host)
-    // The new machine takes over the address. A real machine would answer segments of the former
-    // machine's connections with a reset. To simulate that, power the former machine on again: its
-    // closed sockets then send those resets.
+    // Peers may still have connections to the previous machine at this address. In reality, the new
+    // machine would reset them when it gets their next segment. To simulate that, we power the
+    // previous machine on again, and its closed sockets cause the resets.
     if (former !== undefined) former.hasPower = true
     world.machines.set(host, this)
   }

@@ -141,9 +141,9 @@ export class VirtualSocket {
     this.isSending = true
     const { network, now } = this.world
     this.flightMs = network.delayMs(this.machine.index, this.peer.machine.index)
-    // We simulate only one group of segments in flight at a time. Real TCP would have sent these
-    // bytes when they were written, unless the peer's window was full. So subtract the time since
-    // the write from their delay.
+    // We simulate only one group of segments in flight at a time, so these bytes may have waited
+    // for the previous group. Real TCP would have sent them at once, unless the peer's window was
+    // full. To make up for that, subtract the wait from their delay.
     const travelledMs = this.wasWindowFull ? 0 : now - this.writtenAt[0]
     this.wasWindowFull = false
     this.world.after(Math.max(0, this.flightMs - travelledMs), () => this.transmit(RETRY_MS, true))

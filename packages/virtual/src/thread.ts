@@ -28,7 +28,10 @@ export class VirtualThread {
   private busyUntil = 0
   /** The event loop phase (timers, reads or immediates) of the most recent task. */
   private phase: Task[] | undefined
-  /** When the latest suspension ends, and how long all suspensions will have lasted by then. */
+  /**
+   * The end of the machine's latest suspension. `suspendedMs` is the total length of all
+   * suspensions up to that time.
+   */
   private resumesAt = 0
   private suspendedMs = 0
 
