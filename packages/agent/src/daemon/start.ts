@@ -59,8 +59,8 @@ export async function withAgent(
     // a large store can take longer than a liveness probe allows.
     const early = data && (await openHttp(starting, configuration, log))
     closes.push(() => early?.[Symbol.asyncDispose]())
-    // Open the store before the keyring, because opening the keyring may write its file. If the
-    // store rejects the directory as written by a newer release, nothing in it must have changed.
+    // Open the store before the keyring, which may write its file when it is opened. The store
+    // rejects a directory from a newer release, and such a directory must stay untouched.
     const store = await openStore(configuration, data, (share) => {
       starting.loaded = share
     })
@@ -110,9 +110,8 @@ export async function withAgent(
     if (store.stats().keys === 0 && !configuration.requireJoin) {
       agent.readiness.joinRefusal.begin([...configuration.join, ...listed], seedGraceMs)
     }
-    // A join that retries also registers its addresses as seeds, to which the member reconnects
-    // when the process there restarts. With `--require-join` the join is not retried, so register
-    // them here.
+    // Register the join addresses as seeds, so that we reconnect when a process at one of them
+    // restarts. A join with retries does this by itself, but `--require-join` turns retries off.
     if (configuration.requireJoin && toJoin.length > 0) {
       list.internal.resolve(toJoin).then(
         (found) => list.internal.addSeeds(found, Number.POSITIVE_INFINITY),

@@ -55,13 +55,14 @@ export interface Visitor {
 const connectMs = 2_000
 const leaveMs = 2_000
 /**
- * The maximum number of members that the visitor contacts directly. The others learn of it by
- * gossip.
+ * The maximum number of members that the visitor announces itself to directly. The others learn of
+ * it by gossip.
  */
 const maxGreeted = 64
 /**
- * How long the temporary agent of a CLI command reports a failed process. In a cluster without a
- * permanent agent, an operator cannot dismiss a failure. So `doctor` reports only recent ones.
+ * How long the temporary agent of a CLI command keeps reporting a failed process. Dismissing a
+ * failure takes a permanent agent. Without this limit, `doctor` would keep showing old failures in
+ * clusters that have none.
  */
 const recentFailuresMs = 600_000
 
@@ -209,9 +210,9 @@ async function lookUp(
   appPort: number | undefined,
   signal: AbortSignal,
 ): Promise<string[]> {
-  // `port` means different things to different discovery sources. A registry, which we recognize by
-  // its `withdraw` method, records it as our own port. Other sources assume that every process they
-  // find listens on it.
+  // Discovery sources use `port` in two ways. A registry publishes it as our own port, and we
+  // recognize a registry by its `withdraw` method. Other sources use it as the port of the
+  // processes that they find.
   const port = source.withdraw === undefined ? (appPort ?? DEFAULT_PORT) : ownPort
   const addresses = await source.lookup({ name, host, port, signal })
   await source.withdraw?.()

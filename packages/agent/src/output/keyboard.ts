@@ -58,7 +58,7 @@ export class Keyboard {
 
 /**
  * Whether another process group is in the foreground of our terminal, as after `&`, `bg` or
- * `timeout`. Node has no call for that, so this asks `ps`, and returns false if there is none.
+ * `timeout`. Node has no API for that, so we ask `ps`. Returns false if `ps` is missing or fails.
  */
 function isBackgroundJob(): boolean {
   if (process.platform === 'win32') return false

@@ -7,9 +7,8 @@ import type { Lack } from './lack.ts'
 
 const CHECK_MS = 5_000
 /**
- * How long the store may need to notice that it lacks a replicated write that it refused for lack
- * of space. It notices when it next compares its keys with a peer's, and comparisons are up to 30 s
- * apart.
+ * How long we give a full store to notice that it is missing a refused write. The store notices
+ * when it next compares its keys with a peer's, and comparisons are up to 30 s apart.
  */
 const COMPARED_MS = 45_000
 const POLL_MS = 20
@@ -37,10 +36,7 @@ export class Completeness implements Disposable {
   private loss: Loss = 'none'
   /** How many replicated writes the store had refused for lack of space, as of the last check. */
   private refusals = 0
-  /**
-   * The time by which a comparison with a peer's store will have shown whether the last refused
-   * write is still missing.
-   */
+  /** When the wait of `COMPARED_MS` after the latest refused write ends. */
   private comparedAt = 0
 
   /** @param wasLast whether this agent was the last member and had all keys, before its restart */
@@ -56,9 +52,9 @@ export class Completeness implements Disposable {
     // With `--kv go-example`, the store loads only as many keys from disk as fit into its size
     // limit. If it starts full, it may have skipped some.
     if (store.wire === 'go-example' && store.stats().full) this.lose('full')
-    // Any member that leaves or fails may have had keys for which we had no room. We cannot rely on
-    // the store's `onSourceLost` alone, because it fires only if the store already knows that the
-    // member had newer data.
+    // If our store is full, a departing member may take the only copy of some keys with it. The
+    // store's `onSourceLost` is not enough to detect that. It fires only if the store already knows
+    // that the member had different data.
     list.on('event', ({ type }) => {
       if (type === 'leave' || type === 'fail') this.sourceLost()
     })
@@ -107,9 +103,9 @@ export class Completeness implements Disposable {
   }
 
   /**
-   * Whether the store is behind its peers by more than the usual replication lag. While large
-   * values keep being written, some are always in transit. That does not count if the store has
-   * room, has caught up with each peer at least once, and is still receiving writes.
+   * Whether the store is behind its peers by more than the usual replication lag. Under a steady
+   * stream of large writes, some peer is always ahead. We tolerate that if the store has room, has
+   * caught up with each peer once, and still receives writes.
    */
   private isBehind(replicatedBefore: number): boolean {
     const { full: isFull, peersAhead, replicated } = this.store.stats()
@@ -120,8 +116,9 @@ export class Completeness implements Disposable {
   private check(): void {
     const { full: isFull, peers, peersAhead, refused } = this.store.stats()
     if (this.loss === 'full-source-gone' && !isFull) this.loss = 'full'
-    // A full store is trusted again only after it has had time to compare its keys with a peer's.
-    // The Go example's protocol has no such comparison.
+    // A full store may be missing keys even though no peer seems to be ahead. So we wait until it
+    // has had time to compare its keys with a peer's. The Go example's protocol has no such
+    // comparison.
     const isCompared = this.store.wire === 'native' && performance.now() >= this.comparedAt
     const isBehind = peersAhead > 0 || (isFull && !isCompared)
     if (refused.full > this.refusals) {

@@ -29,7 +29,7 @@ export class FirstCopy implements Disposable {
    * The current state. It is stored instead of computed, because every request for a key reads it.
    */
   state: CopyState = 'complete'
-  /** True once the state is final, so that a member that appears later no longer changes it. */
+  /** True once `state` is final. Members that appear later do not make requests wait again. */
   isSettled = true
   hasLostSource = false
   private readonly store: Pick<KeyValueStore, 'stats'>
@@ -106,9 +106,9 @@ export class FirstCopy implements Disposable {
     } else if (peers === 0 && (isSeeking || this.hasLostSource)) this.enter('incomplete')
     else {
       this.enter('complete')
-      // The state becomes final once the agent has caught up with a peer, or has been alone for the
-      // whole wait. In the second case it is the cluster's first member, and members that join
-      // later must not delay its requests.
+      // The copy is finished for good once the agent has caught up with a peer. It is also finished
+      // if the agent is alone after `firstCopyMs`. The agent is then the cluster's first member,
+      // and members that join later must not delay its requests.
       this.isSettled = peers > 0 || isLate
     }
     if (this.isSettled) return

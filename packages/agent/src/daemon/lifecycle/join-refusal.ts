@@ -40,8 +40,8 @@ export class JoinRefusal {
    * has no join addresses.
    * @param addresses the join addresses. Addresses saved in the last run are excluded, because they
    * may belong to another cluster by now
-   * @param graceMs how long to wait for other members to connect to this agent. We can prove that a
-   * member has a different label only if we know that label, and its connection reveals it
+   * @param graceMs how long to wait for other members to connect to this agent. Their connections
+   * reveal their labels, which we need to prove a label mismatch
    */
   begin(addresses: readonly string[], graceMs: number): void {
     this.addresses = addresses
@@ -52,8 +52,8 @@ export class JoinRefusal {
   /** Joins, and resolves when no member refuses this agent any more. */
   async follow(join: () => Promise<Outcomes>, warn: (text: string) => void): Promise<void> {
     try {
-      // If a member refuses our key or label, wait until that mismatch is gone, and then join
-      // again. The join may succeed now, or another member may still refuse us.
+      // Join again after each mismatch is resolved, because a different member may still refuse our
+      // key or label.
       do {
         const mismatch = await this.find(await join())
         if (mismatch === undefined || this.isOver()) return

@@ -12,10 +12,11 @@ export const dataGone =
   'Restart it while other members run, so that it can copy their keys.'
 
 /**
- * How long to wait before assuming that no member runs hearsay's first release, whose keys we
- * cannot read. Such an agent looks like a Go program until it sends us its first store message, the
- * greeting. It greets a member with a new name three times in 1.5 s. If it has not noticed that a
- * known member restarted, it greets that member only every 5 s.
+ * How long a joining agent stays unready while it watches for agents of hearsay's first release. We
+ * cannot read their keys, and they look like Go programs until their store sends us a greeting.
+ * - `newName`: an old agent greets a new member three times in 1.5 s.
+ * - `knownName`: it may not notice that a known member has restarted, and then greets that member
+ *   only every 5 s.
  */
 const greetingMs = { newName: 1_500, knownName: 6_000 }
 
@@ -71,14 +72,14 @@ export class Readiness {
   private readonly store: KeyValueStore
   /**
    * The members that have failed and not come back. An agent that is alone counts as cut off if
-   * there are at least two. So while it is alone, it keeps a member here even after the gossip
-   * protocol has forgotten that member.
+   * this set has at least two members. That state must not end just because the gossip protocol
+   * forgets them. So we ignore `forget` events while the agent is alone.
    */
   private readonly failed = new Set<string>()
   /**
    * Whether the store has caught up with the other members once. From then on, falling behind does
-   * not make the agent unready, because such a lag is normally short. It is reset if the agent is
-   * cut off, or if a member appears before the first copy of the keys is final.
+   * not make the agent unready, because such a lag is normally short. It is reset when the agent is
+   * cut off. It is also reset when a member appears while `firstCopy` is still in progress.
    */
   private hasCaughtUp = false
   /** When the first other member appeared while this agent was joining. */
@@ -134,9 +135,9 @@ export class Readiness {
     if (this.joinedAt === undefined || this.store.unreadableMembers === undefined) return false
     const waitedMs = performance.now() - this.joinedAt
     if (waitedMs >= greetingMs.knownName) return false
-    // The longer wait is needed only if the other members remember an earlier process with our
-    // name. In that case we would have had to refute their gossip about that process. So without a
-    // refutation, the shorter wait is enough.
+    // The longer wait (`knownName`) is needed only if the cluster remembers an earlier process with
+    // our name. We would have had to refute the gossip about that process. So if we have refuted
+    // nothing, our name is new.
     if (waitedMs >= greetingMs.newName && this.list.stats().protocol.refutations === 0) return false
     return this.list.members.some(
       (member) => !member.local && member.speaks === undefined && !isSerf(member),
@@ -152,10 +153,11 @@ export class Readiness {
   }
 
   /**
-   * Whether `--ready-when-cut-off` keeps this agent ready. An agent that has lost all its peers
-   * cannot tell whether they have failed or it is cut off itself, so the operator chooses with this
-   * flag. The agent must also stay ready while its peers return. They are unready until they have
-   * caught up, so no agent would be ready otherwise.
+   * Whether `--ready-when-cut-off` keeps this agent ready. An agent without peers cannot tell
+   * whether they have failed or it is cut off, so the operator decides with this flag.
+   *
+   * The flag also applies while the peers return. They are unready until they have caught up. If
+   * this agent also became unready to catch up with them, no agent would serve clients.
    */
   private get keepsServing(): boolean {
     return this.readyWhenCutOff && this.firstCopy.isSettled && this.firstCopy.state === 'complete'

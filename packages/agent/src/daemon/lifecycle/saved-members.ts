@@ -37,9 +37,9 @@ export class SavedMembers implements Disposable {
   }
 
   /**
-   * Marks the data directory as a copy of another agent's, and forgets the saved members. We can
-   * detect a copy only while the original agent runs. If it were down at our next start, we would
-   * otherwise join its cluster.
+   * Marks the data directory as a copy of another agent's, and forgets the saved members. That
+   * keeps our next start from joining the original agent's cluster. We cannot rely on detecting the
+   * copy again, because that works only while the original agent runs.
    */
   markAsCopyOf(original: string): void {
     this.change((data) => {
@@ -74,7 +74,8 @@ export class SavedMembers implements Disposable {
 
   /**
    * Saves the members for the last time, before the agent leaves.
-   * @param forget whether the next start must not rejoin this cluster by itself
+   * @param forget clears the saved members, so that the next start does not rejoin this cluster by
+   * itself
    */
   close(forget: boolean): void {
     this.write()

@@ -28,8 +28,8 @@ interface Parts {
 export class SuccessorSearch {
   private readonly parts: Parts
   /**
-   * The members with a replica that we asked whether they will keep running, and that did not say
-   * that they are leaving.
+   * The members that may keep running with their replica of the store. We have asked each of them,
+   * and none has replied that it is leaving.
    */
   private readonly mayStay = new Set<string>()
 

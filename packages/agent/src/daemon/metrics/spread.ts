@@ -6,8 +6,8 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 
 const spreadIntervalMs = 200
 /**
- * The maximum number of traced writes whose replication progress is emitted as a `spread` event in
- * one interval. Clients can query `GET /v1/spread` for the other writes.
+ * Limits the `spread` events in one interval. Each event reports how far one traced write has
+ * replicated. For further writes, clients can query `GET /v1/spread`.
  */
 const maxFollowed = 16
 

@@ -70,9 +70,9 @@ export class Census {
   }
 
   /**
-   * Lists the members that handle each request name, and that run or wait for each singleton. No
-   * request is needed, because every process announces this to the cluster, and the agent keeps a
-   * copy.
+   * Lists which members have each request handler, and which members run or wait for each
+   * singleton. Every process announces these facts to the cluster, so the agent answers from its
+   * local copy.
    */
   owners(): OwnersJson {
     const handlers = new Map<string, string[]>()

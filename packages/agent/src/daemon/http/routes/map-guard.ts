@@ -5,13 +5,14 @@ import type { AgentServices } from './agent-services.ts'
 const askMs = 1_000
 
 /**
- * An application's maps are kept in the key/value store, as `MAP/KEY` with the map's name
- * percent-encoded. This function refuses two kinds of mistaken write to a map that is in use: a
- * write that misses the map because the name is not encoded, and a write that erases an entry
- * because the new value is not JSON.
+ * Protects an application's maps from mistaken writes through the key/value API. The store keeps a
+ * map's entries as `MAP/KEY`, with the map's name percent-encoded. If the map is in use, two kinds
+ * of write are refused:
+ * - The name is not encoded, so the write would miss the map.
+ * - The new value is not JSON, so the map would lose an existing entry.
  *
- * @param answers caches whether each map is in use, for all writes of a batch. One request per
- * write could overload the application, and a map whose request gets no answer counts as unused
+ * @param answers remembers which maps are in use, so that a batch asks only once per map. Asking
+ * for each write could overload the application, and without an answer a map counts as unused
  * @returns undefined instead of a promise if the write is harmless, so that such writes are neither
  * delayed nor reordered
  * @throws HttpProblem 409, as the rejection of the promise

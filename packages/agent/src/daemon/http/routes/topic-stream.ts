@@ -71,9 +71,9 @@ export function readData(client: Client, bytes: Uint8Array): unknown {
 }
 
 /**
- * The maximum size of an NDJSON line. The limit for a message depends on the heap size, but is
- * never below this. So no line can be rejected as too large after earlier lines have been
- * published.
+ * The maximum size of an NDJSON line. We check all lines before we publish any, so that an
+ * oversized line does not leave a batch half published. The toolkit's own limit for a message
+ * depends on the heap size, but is never below this one.
  */
 const LINE_BYTES = 1024 * 1024
 

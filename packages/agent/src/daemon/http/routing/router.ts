@@ -3,8 +3,9 @@ import { decodePart, type Route } from './route.ts'
 
 /** All routes that share one path pattern, by method. */
 class PathRoutes {
-  /** `open`: a route at this path needs no token. `writes`: its GET changes data. */
+  /** Whether a route at this path needs no token. */
   open = false
+  /** Whether a GET of this path changes data. */
   writes = false
   private readonly path: string
   /** The part of the path before its first parameter. */

@@ -4,7 +4,7 @@ import { isEventStream } from './event-streams.ts'
 
 interface Connection {
   latest: ServerResponse | undefined
-  /** A sequence number for the connection's opening or latest request. Lower means longer ago. */
+  /** Orders the connections by age. It is set from a counter on opening, and at each request. */
   at: number
 }
 
@@ -18,7 +18,8 @@ export class Connections {
   private readonly max: number
   private readonly open = new Map<Duplex, Connection>()
   /**
-   * Connections that carry an event stream. They move here from `open` when the limit is reached.
+   * Connections that carry an event stream, and so do not count towards the limit. We move them
+   * here from `open` only when `open` exceeds the limit.
    */
   private readonly streams = new WeakMap<Duplex, Connection>()
   private last = 0

@@ -133,7 +133,8 @@ class EventReader {
   }
 
   /**
-   * Writes the headers and the buffered events. @param release called once, when the stream ends
+   * Writes the headers and the buffered events.
+   * @param release called once, when the stream ends
    */
   begin(more: Readonly<Record<string, string>>, release: () => void): void {
     this.outgoing.writeHead(200, headerList([headers, more, constantHeaders], 200))
@@ -169,8 +170,8 @@ class EventReader {
   }
 
   /**
-   * The number of unsent bytes for this client if it has been applying backpressure for a second or
-   * more, and otherwise 0.
+   * The unsent bytes of a stalled client, or 0 for any other client. A client is stalled once
+   * `room` has waited a second for it to read.
    */
   get stalledBytes(): number {
     return performance.now() - this.waitingSince >= SWEEP_MS ? this.outgoing.writableLength : 0

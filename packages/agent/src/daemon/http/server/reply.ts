@@ -111,9 +111,9 @@ export function write(
 }
 
 /**
- * Writes the body and ends the response. `end(text)` would add an empty second chunk, which makes
- * Node use its slower vectored write. The cork is needed because `write` would otherwise delay the
- * body until the next tick, which also leads to a vectored write.
+ * Writes the body and ends the response, while avoiding Node's slower vectored write. Node would
+ * use that for `end(text)`, which adds an empty second chunk. It would also use it without the
+ * cork, because `write` then delays the body until the next tick.
  */
 function endWith(outgoing: ServerResponse, text: string): void {
   if (text !== '') {

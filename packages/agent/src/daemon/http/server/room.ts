@@ -44,8 +44,9 @@ export class Room {
   }
 
   /**
-   * Reserves memory at once. Returns undefined if too little is free, and the caller has to `wait`.
-   * @param disconnect disconnects the client if it is slow; undefined if its request has fully arrived
+   * Reserves memory at once. If too little is free, it returns undefined, and the caller has to
+   * `wait`.
+   * @param disconnect called to drop a slow client. Pass undefined if the body has already arrived
    */
   take(bytes: number, disconnect: (() => void) | undefined): Claim | undefined {
     if (bytes > this.free / 2) return undefined
@@ -68,7 +69,7 @@ export class Room {
     }
   }
 
-  /** Waits for memory, and reserves it. @param gone rejects the promise when it aborts */
+  /** Waits for memory, and reserves it. Rejects if `gone` aborts first. */
   async wait(bytes: number, disconnect: () => void, gone: AbortSignal): Promise<Claim> {
     for (;;) {
       gone.throwIfAborted()
@@ -90,8 +91,8 @@ export class Room {
     // Admit the newest request first. A request that has waited long is more likely to come from a
     // slow client, or to be part of a flood.
     for (const waiting of [...this.waiting].reverse()) {
-      // Stop at the first request that does not fit. Otherwise a stream of small requests could
-      // starve a large one.
+      // Stop at the first request that does not fit. Otherwise smaller requests behind it would
+      // take the memory that it is waiting for.
       if (waiting.bytes > free / 2) return
       free -= waiting.bytes
       this.waiting.delete(waiting)

@@ -66,7 +66,8 @@ export class HttpServer implements AsyncDisposable {
    * same code as the shutdown delay of an application's process.
    */
   async serveDuringDelay(delayMs: number, cutShort: Promise<unknown>): Promise<void> {
-    // We track requests only from now on, because tracking costs time on each request.
+    // `Servers` tracks requests, which slows each one down. So we add our server to it only for the
+    // shutdown delay.
     const servers = new Servers()
     servers.add(this.server)
     await Promise.race([beginDelay(servers, systemClock, delayMs), cutShort])
