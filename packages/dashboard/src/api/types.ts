@@ -57,8 +57,9 @@ export interface History {
 export type GossipKey = KeysJson['keys'][number]
 
 /**
- * The application's locks, singletons and objects, the longest held first, and the latest runs of
- * its jobs.
+ * What the application is working on: its locks, singletons, objects and latest job runs. Locks and
+ * singletons are sorted by how long they have been held, and objects by how long they have been
+ * busy. The longest come first.
  */
 export type Overview = OverviewJson
 export type JobRun = Overview['jobs'][number]['runs'][number]

@@ -1,6 +1,7 @@
 /**
  * Chinese translations of the agent's verdicts (diagnosed faults) and their explanations. The key
- * is the verdict's code, in some cases followed by its subject.
+ * is the verdict's code, in some cases followed by its subject. The extra key `self` is used when
+ * this agent itself is cut off.
  */
 export const chineseVerdicts: Readonly<Record<string, readonly [text: string, why: string]>> = {
   failed: ['{names} 已崩溃。', '主机拒绝连接 gossip 端口：进程没有正常退出。'],

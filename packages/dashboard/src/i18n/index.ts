@@ -10,7 +10,7 @@ import { shellTexts } from './shell-texts.ts'
 import { topicsTexts } from './topics-texts.ts'
 import { workTexts } from './work-texts.ts'
 
-/** All UI strings of the page. Placeholders in braces are replaced by values. */
+/** The UI strings of all views. Placeholders in braces are replaced by values. */
 const texts = {
   ...shellTexts,
   ...nowTexts,

@@ -21,8 +21,8 @@ export function verdictWords(verdict: Verdict, self: string | undefined): Words 
 }
 
 /**
- * Finds the Chinese wording of a verdict (a diagnosed fault). If the verdict comes from a warning
- * or a readiness failure, its `code` is `degraded`, and `subject` has the specific code.
+ * Finds the Chinese wording of a verdict (a diagnosed fault). Many warnings and readiness failures
+ * share the code `degraded`. Their `subject` then has the specific code.
  */
 function chineseWords({ code, members, subject = '' }: Verdict, self: string | undefined) {
   const words = chineseVerdicts[`${code} ${subject}`]

@@ -22,7 +22,7 @@ export interface BoardRow {
 
 export interface Board {
   readonly rows: readonly BoardRow[]
-  /** One column for each member or group. A column shows which members they can reach. */
+  /** One column for each member or group. It shows whom that member or group can reach. */
   readonly columns: readonly BoardRow[]
   /** Whether each member is drawn as a thin line within its group's row. */
   readonly hasLines: boolean
@@ -38,10 +38,7 @@ const maxLines = 240
 const maxPlaces = 8
 /** The metadata keys by which members are grouped, in order of preference. */
 const places = ['zone', 'az', 'rack', 'datacenter', 'dc', 'region', 'role']
-/**
- * The codes of the diagnosed faults (verdicts) in which members are unreachable, either permanently
- * or again and again.
- */
+/** The verdict codes which mean that members are unreachable, or keep becoming unreachable. */
 const troubles = ['failed', 'hangs', 'cut-off', 'split', 'flaps']
 const maxTroubles = 6
 

@@ -89,9 +89,9 @@ export class Past {
   }
 
   /**
-   * Whether we know how this observer saw the other members in the past. If no observer has
-   * recorded any change, we assume that nothing has changed, so that every observer's past is
-   * known.
+   * Whether we know how this observer saw the other members in the past. Normally that requires a
+   * recorded change from the observer. If no observer has recorded one, we assume that the cluster
+   * was quiet, and return true for all.
    */
   remembers(observer: string): boolean {
     return this.recorders.size === 0 || this.recorders.has(observer)
@@ -177,11 +177,9 @@ export class Past {
 }
 
 /**
- * Combines the states in which the observers see one member. The first rule that applies gives the
- * result. It is `heard` (healthy) if no observer has data for that time. It is `absent` if any
- * observer has seen the member leave, or none has met it yet. It is `lost` if a majority of the
- * observers that know the member consider it failed, and `doubted` if any considers it failed or
- * suspect. Otherwise it is `heard`.
+ * Combines the observers' views of one member into the state that the chart shows. `lost` needs a
+ * majority of the observers that know the member. A minority, or a mere suspicion, gives only
+ * `doubted`. Without any data, the member is shown as healthy (`heard`).
  */
 function kindOf(seen: readonly ObservedState[]): Band['kind'] {
   const knowing = seen.filter((each) => each !== 'never' && each !== 'unknown')

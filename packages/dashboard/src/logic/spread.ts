@@ -19,8 +19,9 @@ export function newerSpread(known: Spread, more: Spread): Spread {
 export interface SpreadSummary {
   readonly reached: number
   readonly total: number
-  /** How long the write took to reach half of the members, and the last member so far. */
+  /** How long the write took to reach half of the members. Undefined until it has. */
   readonly halfMs: number | undefined
+  /** How long the write took to reach its latest recipient. */
   readonly lastMs: number | undefined
   /** The members in the order in which they received the write. */
   readonly order: readonly { readonly name: string; readonly afterMs: number }[]

@@ -8,18 +8,16 @@ const names = computed(() => [
   ...allMembers.value.map(({ name }) => name),
   ...(past.value?.members ?? []),
 ])
-/**
- * Shortened member names. The numbers are how many characters fit in a narrow column, and in the
- * member table.
- */
+/** Member names that are shortened to fit a narrow column. */
 const forColumn = computed(() => shortNames(names.value, 18))
+/** Member names that are shortened to fit the member table. */
 const forTable = computed(() => shortNames(names.value, innerWidth < 600 ? 12 : 27))
 
 export const shortName = (name: string): string => forColumn.value.get(name) ?? name
 export const tableName = (name: string): string => forTable.value.get(name) ?? name
 /**
- * Like `shortName`, but if the middle of the name was cut out, returns only the part after the cut,
- * which differs from the other names.
+ * Returns only the distinguishing part of a shortened name: `checkout-s…x2k4p…` gives `x2k4p`. If
+ * `shortName` did not cut out the middle, its result is returned unchanged.
  */
 export const shortestName = (name: string): string => shortName(name).replace(/^.+…(.+?)…?$/, '$1')
 

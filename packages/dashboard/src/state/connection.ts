@@ -94,8 +94,8 @@ function stopPolling(): void {
 }
 
 /**
- * Reads the full member list. It includes the round-trip times, which events lack, and corrects our
- * list if we have missed an event.
+ * Reads the full member list. That updates the round-trip times, whose changes cause no event. It
+ * also corrects our list if we have missed an event.
  */
 export async function readAll(signal?: AbortSignal): Promise<void> {
   const response = await client.call('v1/members', { signal, timeoutMs: 5_000 })

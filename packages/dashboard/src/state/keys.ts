@@ -1,6 +1,6 @@
 // The page polls the keys that it shows, instead of watching the store for changes. A watch would
-// send the page every write in the cluster. It would also hold one of the six connections that a
-// browser allows to an agent, for all tabs together.
+// send the page every write under the prefix, even for keys that it does not show. It would also
+// hold one of the six connections that a browser allows to an agent, for all tabs together.
 import { batch, computed, signal } from '@preact/signals'
 import { KeyApi } from '../api/kv.ts'
 import type { KeyEntry } from '../api/types.ts'
@@ -55,8 +55,8 @@ export function findMoreFolders(): void {
 export const keysPauseMs = (): number => Math.ceil(wantedKeys.peek() / maxPageSize) * 1_000
 
 /**
- * The number of keys and the prefix that the last poll asked for. If the next poll asks for
- * something else, its additional rows are not highlighted as changed.
+ * Identifies the last poll's query: its key count and prefix. When the user changes the query, the
+ * new rows must not be highlighted as changed keys.
  */
 let listed = ''
 

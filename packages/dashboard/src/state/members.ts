@@ -25,9 +25,8 @@ export const suspects = computed(() => allMembers.value.filter(({ state }) => st
  */
 const visitorName = /^visitor-[0-9a-f]{8}$/
 /**
- * The members that are suspect or failed, apart from CLI commands (`visitorName`). A newly failed
- * member is listed here before the agent's diagnosis mentions it, because the agent first probes
- * that member's port.
+ * The suspect and failed members, except for the temporary members of CLI commands. A failure
+ * appears here sooner than in the agent's diagnosis, which first probes the member's port.
  */
 export const doubted = computed(() =>
   allMembers.value.filter(
@@ -68,7 +67,7 @@ export function applyEvents(events: readonly AgentEvent[], now: number): void {
     if (known !== undefined && !isNoOlder(member, known)) continue
     next ??= new Map(members.value)
     if (event === 'forget') next.delete(member.name)
-    // Events have no round-trip time, so keep the known one until the next poll.
+    // If the event has no round-trip time, keep the one that we know.
     else next.set(member.name, withDeadline({ roundTripMs: known?.roundTripMs, ...member }, now))
   }
   if (next !== undefined) members.value = next

@@ -5,9 +5,9 @@ import { repeat } from './repeat.ts'
 const pollMs = 2_000
 
 /**
- * Calls `read` repeatedly while the component is mounted and the page is connected. Polling
- * restarts when a signal changes that `read` accessed before its first `await`. Returns the error
- * of the last attempt, if it failed.
+ * Calls `read` repeatedly while the component is mounted and the page is connected. If `read` uses
+ * a Preact signal before its first `await`, a change of that signal restarts the polling. Returns
+ * the error of the last attempt, if it failed.
  */
 export function usePolling(
   read: (signal: AbortSignal) => Promise<void>,

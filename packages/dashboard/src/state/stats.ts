@@ -19,9 +19,9 @@ export interface StoreStats {
   readonly keys: number
   readonly bytes: number
   readonly maxBytes: number
-  /** Whether the store has refused a write for lack of room, and still has no room for it. */
+  /** Whether the store is refusing writes for lack of room. */
   readonly full: boolean
 }
 
-/** How full the store is. Undefined if the agent has none. */
+/** How full the store is. Undefined until the first read. */
 export const store = computed(() => stats.value?.kv)

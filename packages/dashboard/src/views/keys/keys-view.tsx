@@ -118,7 +118,7 @@ function List() {
   )
 }
 
-/** Whether an error means that the agent has no key/value store, and therefore no such routes. */
+/** Whether an error means that the agent lacks the key/value routes. */
 function isWithoutStore(problem: unknown): boolean {
   return problem instanceof ApiProblem && (problem.status === 404 || problem.status === 405)
 }

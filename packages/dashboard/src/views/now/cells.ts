@@ -56,10 +56,11 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
 }
 
 /**
- * Returns a function that counts how many of `members` are in a given state according to at least
- * one of the observing members (`witnesses`). A member is counted as alive if it has no recorded
- * change and no witness reports another state. Of the remaining members, only the first `maxLooked`
- * are checked.
+ * Returns a function that counts the `members` in a given state. A member counts if at least one
+ * observer (`witnesses`) sees it in that state.
+ *
+ * To save time, members without any recorded change or reported problem count as alive. Of the
+ * others, only the first `maxLooked` are checked.
  */
 function counter(witnesses: readonly string[], members: readonly string[]) {
   const { value: known } = past

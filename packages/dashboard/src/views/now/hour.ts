@@ -2,7 +2,8 @@ import type { Doubt } from '../../logic/past.ts'
 import { past } from '../../state/matrix.ts'
 
 /**
- * Returns the suspicion of the last hour that ended most recently, or one that is still going on.
+ * Returns the latest suspicion of the last hour, judged by when it ended. An ongoing suspicion
+ * counts as the latest.
  */
 export function lastDoubt(): (Doubt & { readonly name: string }) | undefined {
   const doubts = (past.value?.members ?? []).flatMap((name) => {
@@ -12,7 +13,10 @@ export function lastDoubt(): (Doubt & { readonly name: string }) | undefined {
   return doubts.sort((a, b) => b.until - a.until)[0]
 }
 
-/** How often members failed in the last hour, whether they came back or were replaced. */
+/**
+ * The number of member failures in the last hour. It includes members that have since come back or
+ * been replaced.
+ */
 export function failuresOfHour(): number {
   const names = past.value?.members ?? []
   return names.reduce((sum, name) => sum + (past.value?.failures(name) ?? 0), 0)

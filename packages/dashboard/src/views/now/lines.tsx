@@ -21,8 +21,8 @@ const x = (at: number): number =>
   Math.round(((at - begin.value) / (end.value - begin.value)) * width * 10) / 10
 
 /**
- * The row for a group of members. Each member has a thin timeline, and one dot for each observing
- * member that shows how that observer sees it.
+ * The row for a group of members. Each member gets a thin timeline, followed by a line of dots.
+ * Each dot shows how one observer sees that member.
  */
 export function Lines({ row, columns }: LinesProps) {
   const { members, name } = row
