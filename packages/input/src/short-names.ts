@@ -32,8 +32,8 @@ function shorten(name: readonly string[], shared: number, length: number): reado
   const wordEnd = name.findIndex((character, index) => index >= shared && separator.test(character))
   const end = Math.min(wordEnd < 0 ? name.length : wordEnd, shared + keptAfterDifference)
   if (end < length || length < keptAfterDifference + 2) return [...name.slice(0, length - 1), '…']
-  // Keep the part in which the name differs from its most similar name. That part gets about half
-  // of the length, and starts at a word boundary if possible.
+  // Cut out the middle, and keep the part that tells this name apart from the others. That part
+  // gets about half of the length, and starts at a word boundary if possible.
   const first = Math.min(shared, end - Math.floor(length / 2))
   const start = first + name.slice(first, shared).findIndex((each) => separator.test(each)) + 1
   const kept = ['…', ...name.slice(start, end), ...(end < name.length ? ['…'] : [])]

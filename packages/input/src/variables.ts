@@ -24,9 +24,10 @@ export function isServiceLink(name: string, text: string): boolean {
 }
 
 /**
- * Splits a list at commas, semicolons and white space. Items may be quoted, as in a JSON list. A
- * password in a URL is never split, because error messages could not recognize and mask a fragment
- * of it.
+ * Splits a list at commas, semicolons and white space. Items may be quoted, as in a JSON list.
+ *
+ * A comma or semicolon in a URL's password does not split it. Error messages mask passwords, but
+ * would not recognize a fragment of one.
  */
 export function splitList(text: string): string[] {
   const items = text
@@ -44,9 +45,9 @@ export function isEmptyList(text: string): boolean {
 }
 
 /**
- * Splits a list of `K=V` pairs at commas. Values may contain spaces and semicolons, so those two
- * separate items only if every resulting item is a pair with a single `=`. Text that does not
- * consist of pairs is returned as one item.
+ * Splits a list of `K=V` pairs. Commas separate the pairs. Spaces and semicolons do so too, but
+ * only if that yields nothing but simple pairs: `a=1 b=2` has two pairs, and `a=x y,b=2` keeps the
+ * value `x y`. Text that does not consist of pairs is returned as one item.
  */
 export function splitPairs(text: string): string[] {
   const items = splitList(text)
