@@ -71,7 +71,7 @@ export interface DeprecatedStats {
   readonly pullsFailed: number
   /** @deprecated Use `dropped`. */
   readonly droppedStale: number
-  /** @deprecated Always 0: there is only one kind of comparison. */
+  /** @deprecated Always 0: the store now has only one way to compare its entries with a peer's. */
   readonly fullPulls: number
   /** @deprecated Always 0: entries are no longer reissued. */
   readonly reissued: number
@@ -86,8 +86,9 @@ export function deprecatedStats(
 }
 
 /**
- * Whether a user message of memberlist comes from a store of the first release.
- * @deprecated Stores now talk over links, so an application no longer sees their messages.
+ * Whether a memberlist user message was sent by a store of hearsay's first release.
+ * @deprecated Stores now use their own TCP connections (links), so an application no longer sees
+ * their messages.
  */
 export function isKvMessage(bytes: Uint8Array): boolean {
   const magic = [0xf5, 0x68, 0x6b, 0x76]
