@@ -1,5 +1,5 @@
-// The entry point for the TCP and TLS transports, and for the parts and checks of a custom
-// transport.
+// The entry point for the TCP and TLS transports. It also exports what you need to build and test a
+// custom transport.
 
 export type { OpenOptions, TransportLab } from './checks/bench.ts'
 export { type TransportCheck, transportChecks } from './checks/checks.ts'

@@ -16,17 +16,17 @@ const linkLocalNetworks = new Networks(['169.254.0.0/16', 'fe80::/10'])
 
 /**
  * Matches the bridge interfaces of Docker, Podman, LXD, libvirt and Kubernetes. Their addresses are
- * private, and the same on every machine.
+ * private, and often the same on every machine.
  */
 const innerBridge = /^(?:docker|br-|podman|cni|lxcbr|lxdbr|virbr)/
 
 type Interfaces = ReturnType<typeof networkInterfaces>
 
 /**
- * Chooses the address to advertise if the user gave none. This is the bound address or, for a
- * wildcard, an address of this machine. Private addresses come before public ones, as in Go, IPv4
- * comes before IPv6, and container bridges come last. Returns undefined if there are only loopback
- * and link-local addresses.
+ * Chooses the address to advertise if the user gave none. This is normally the bound address. If
+ * that is a wildcard, we pick one of this machine's addresses. We prefer private to public
+ * addresses, and then IPv4 to IPv6. A container bridge is the last resort. Returns undefined if
+ * there are only loopback and link-local addresses.
  *
  * Go accepts only private IPv4 addresses and fails if there is none. When bound to `::`, it
  * advertises `::`.
@@ -61,9 +61,9 @@ export function localHosts(): (host: string) => boolean {
 const MAX_ROUTES = 16
 
 /**
- * Returns the local address that the peers can reach. If `peers` contains an address of this
- * machine but not `current`, that address is the result. Otherwise the result is the source address
- * of a route to one of the other peers, or undefined if none is found.
+ * Chooses the local address that the peers can reach. A list of peers often includes this machine,
+ * and then shows which address the others use for it. Otherwise we ask the system which source
+ * address it would use to reach them. Returns undefined if neither method finds an address.
  *
  * @param current the address advertised so far, which is kept unless another is better
  */

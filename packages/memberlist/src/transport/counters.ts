@@ -44,7 +44,7 @@ export function countSendFailure(counters: TransportCounters, code: string): voi
 
 /**
  * Returns true if a packet cannot be sent, and counts it under the error code that the system would
- * give. Every transport calls this before sending.
+ * give. Call it in a transport's `sendPacket`, before sending.
  * @param isIPv6 whether the transport reaches only IPv6 or only IPv4, or undefined if it reaches
  * both
  */

@@ -18,8 +18,9 @@ export interface DatagramSocket {
 const icmpErrors = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN'])
 
 /**
- * The maximum number of attempts to send a packet. In a burst, each round of retries halves the
- * number of packets that fail because of an earlier packet's ICMP error.
+ * The maximum number of attempts to send a packet. The kernel may refuse a packet because of an
+ * earlier packet's ICMP error, and this can hit a retry too. In a burst, about half of the retries
+ * fail again in each round.
  */
 const SEND_ATTEMPTS = 12
 

@@ -17,8 +17,9 @@ export function abortedError(signal: AbortSignal | undefined, doing: string): Me
 }
 
 /**
- * Stops waiting when the signal fires. The work itself may continue if it cannot be stopped.
- * @throws MemberlistError ERR_ABORTED, ERR_TIMEOUT, as `abortedError`
+ * Waits for a promise, but rejects as soon as the signal fires. This does not cancel the work
+ * behind the promise.
+ * @throws MemberlistError ERR_ABORTED, or ERR_TIMEOUT if the signal came from `AbortSignal.timeout`
  */
 export async function untilAborted<Result>(
   begun: Promise<Result>,

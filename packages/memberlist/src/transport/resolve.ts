@@ -55,8 +55,8 @@ async function resolveParsed(
   if (kind === 'literal') return { name, endpoints: [{ host, port }] }
   const unresolved = (problem: string, reason: string, cause?: unknown): MemberlistError => {
     const address = withoutSecrets(text)
-    // If the address contains a secret, the parsed host may be part of that secret. So leave out
-    // the host, and also the resolver's error, which repeats the host.
+    // A user may pass a password or key as the address by mistake, and `host` may then be part of
+    // it. In that case, leave out the host, and also the resolver's error, which repeats the host.
     const safe = address === text ? { host, cause } : { host: address }
     return new MemberlistError('ERR_ADDRESS', `"${safe.host}" ${problem}.`, {
       data: { address, host: safe.host, reason },

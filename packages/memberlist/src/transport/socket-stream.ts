@@ -6,8 +6,8 @@ import { reset } from './reset.ts'
 import type { Endpoint, StreamConnection } from './transport.ts'
 
 /**
- * How long a socket stays open after we have ended our side. Closing it while bytes still arrive
- * would cause a reset, and the peer could lose our last bytes.
+ * How long we wait for the peer to close after we have ended our side. Closing the socket while
+ * bytes still arrive would cause a reset, and the peer could lose our last bytes.
  */
 const LINGER_MS = 1_000
 
@@ -127,8 +127,8 @@ export class SocketStream implements StreamConnection {
   }
 
   /**
-   * Throws the stream's failure, unless all bytes were flushed. The stream can fail after the last
-   * flush but before the writer resumes, and the write has then succeeded.
+   * Throws if the stream failed before we had finished sending. A failure after that point is
+   * ignored, because all our bytes have already been flushed.
    */
   private checkSent(): void {
     if (this.failure !== undefined && !this.socket.writableFinished) throw this.failure

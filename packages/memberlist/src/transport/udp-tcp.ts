@@ -22,7 +22,8 @@ export interface UdpTcpOptions {
   readonly port: number
   /**
    * How many streams peers may have open. Further ones are closed at once. Default 5,120.
-   * `Memberlist` has a lower limit of its own, and chooses which stream to close.
+   * `Memberlist` has its own `maxStreams` setting, which is lower by default. At that limit, it
+   * chooses which stream to close.
    */
   readonly maxStreams?: number | undefined
   /** The deadline that each stream starts with. Default 10,000 (Go's LAN `TCPTimeout`). */

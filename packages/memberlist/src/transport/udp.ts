@@ -26,8 +26,8 @@ const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 const MAX_RECEIVE_ERRORS = 100
 
 /**
- * One in this many packets is always sent with a callback that reports errors. The size of the send
- * queue is checked at the same rate.
+ * To save time, `send` skips two checks for many packets: the size of the send queue, and the
+ * callback that reports errors. One packet in this many always gets both.
  */
 const SAMPLE = 64
 
@@ -59,10 +59,10 @@ const noRouteCodes = new Set([
  * Sends and receives packets over UDP. Two details make it fast:
  *
  * - `dgram` looks up every destination, so we give it a lookup function that answers at once.
- * - `dgram` reports a send error only to a callback, which takes 8 % of a packet's total cost. Most
- *   packets are replies to the latest sender, whose host evidently has a route, so they are sent
- *   without a callback. All other packets share one callback. One in `SAMPLE` replies uses it too,
- *   so that no failure goes unnoticed for long.
+ * - `dgram` reports a send error only to a callback, and a callback is 8 % of a packet's cost. So
+ *   we omit the callback when we reply to the latest sender, whose host evidently has a route. Most
+ *   packets are such replies. One in `SAMPLE` still gets the callback, so that a lasting failure is
+ *   noticed. The other packets share one callback function.
  */
 export class PacketSocket {
   readonly local: Endpoint

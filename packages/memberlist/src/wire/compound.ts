@@ -29,7 +29,8 @@ export class CompoundCursor {
   private limit = 0
 
   /**
-   * Starts on a compound, after its type byte. Returns false and sets `failure` if it is invalid.
+   * Prepares to read a compound message, with `start` just after its type byte. Returns false and
+   * sets `failure` if its header is truncated.
    */
   reset(bytes: Uint8Array, start: number, end: number): boolean {
     this.bytes = bytes

@@ -31,11 +31,12 @@ function paddingLength(version: EncryptionVersion, length: number): number {
 }
 
 /**
- * Guesses whether a packet that we cannot decrypt is encrypted or plaintext. The first byte is
- * ambiguous, because the encryption versions 0 and 1 are also the message types ping and indirect
- * ping. A ping, however, continues with a msgpack map and a string key. The guess only decides
- * whether we report a missing key to the operator, since the packet is rejected either way. One
- * nonce in a hundred looks like the start of a ping, and its packet is counted as a malformed ping.
+ * Guesses whether a packet that we cannot decrypt is encrypted or plaintext. An encrypted packet
+ * starts with its version, 0 or 1, but those are also the types of the two ping messages. So we
+ * look further: a ping continues with a msgpack map, and an encrypted packet with a random nonce.
+ *
+ * About one nonce in 60 looks like the start of a ping. Its packet is still rejected, but as an
+ * invalid ping, so the operator is not told about the missing key.
  */
 export function looksEncrypted(bytes: Uint8Array, start: number, end: number): boolean {
   if (bytes[start] > INDIRECT_PING || end - start < encryptedLength(1, 0)) return false

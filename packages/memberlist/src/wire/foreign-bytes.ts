@@ -1,6 +1,6 @@
-// Metrics scrapers, port scanners and mistyped addresses bring other protocols to the gossip port.
-// Such bytes have neither our label nor our encryption, but that does not show that a member has
-// the wrong label or key. These checks tell a member's first bytes from those of other programs.
+// Metrics scrapers, port scanners and misconfigured clients also reach the gossip port. We must not
+// report them as members with a wrong label or key. These checks use the first bytes to tell
+// members from other programs.
 
 import { ACK, COMPRESS, ENCRYPT, ERR, PING, PUSH_PULL, USER } from './message-type.ts'
 
@@ -10,8 +10,8 @@ export const SIGNATURE_LENGTH = 2
 const streamTypes: ReadonlySet<number> = new Set([PING, ACK, PUSH_PULL, USER, COMPRESS, ERR])
 
 /**
- * Whether these bytes, without a label, are the start of a member's stream. The type alone is too
- * weak a sign: a newline has the value of `ENCRYPT`, and many protocols begin with a zero.
+ * Whether these bytes, after any label, look like the start of a member's stream. Checking the type
+ * byte is not enough: `ENCRYPT` is also a newline, and many protocols begin with a zero (`PING`).
  */
 export function beginsLikeStream(bytes: Uint8Array, start: number, end: number): boolean {
   if (end - start < SIGNATURE_LENGTH) return false

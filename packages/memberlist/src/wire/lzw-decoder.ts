@@ -42,11 +42,11 @@ export class LzwDecoder {
   private pendingCount = 0
   private width = FIRST_WIDTH
   /**
-   * The largest valid LZW code. Its byte sequence is still being defined: the next output byte will
-   * be its last byte.
+   * The highest LZW code that the input may use next. Its table entry still lacks the last byte,
+   * which will be the next byte that we output.
    */
   private newest = END
-  /** The index in `starts` at which we record where the next code's output begins. */
+  /** The next entry of `starts` to fill in. */
   private slot = END + 1
 
   /** @param maxOutputBytes more output than this is refused as `too-large` */

@@ -43,8 +43,9 @@ const SPREAD = randomBytes(4).readInt32LE() | 1
  */
 export class LzwEncoder {
   /**
-   * The hash table of known byte sequences (phrases). Each slot packs a key and the phrase's 12-bit
-   * code. The key consists of the code of the phrase without its last byte, and that last byte.
+   * The hash table of known byte sequences (phrases). Each phrase is a shorter phrase plus one
+   * byte. A slot packs three values: the shorter phrase's code, the added byte, and the phrase's
+   * own 12-bit code.
    */
   private readonly table = new Int32Array(MAX_SLOTS)
   private mask = MAX_SLOTS - 1

@@ -13,9 +13,10 @@ export const MAX_NESTED_LAYERS = 4
  * Iterates over the messages of a decrypted packet, through any compound and compress layers. One
  * cursor is reused for all packets.
  *
- * The work per packet is limited. An uncompressed layer is shorter than the layer around it, the
- * cursor decompresses at most PACKET_DECOMPRESSED_BYTES in total, and there are at most
- * MAX_NESTED_LAYERS layers. `PacketOpener` limits the packet's outer compression separately.
+ * A small packet must not expand without limit. So the cursor accepts at most `MAX_NESTED_LAYERS`
+ * layers, and at most `PACKET_DECOMPRESSED_BYTES` of decompressed data in total. Compounds need no
+ * size limit, because their parts are shorter than the compound itself. `PacketOpener` limits the
+ * packet's outer compression separately.
  */
 export class MessageCursor {
   type = 0
@@ -26,14 +27,15 @@ export class MessageCursor {
   /** The reason why the current message is rejected, if it is. Other messages are not affected. */
   failure: RejectionReason | undefined = undefined
   private readonly compounds = Array.from({ length: MAX_NESTED_LAYERS }, () => new CompoundCursor())
-  /** The nesting depth of the parts of each open compound. */
+  /** For each compound that we are reading, how many layers enclose its parts. */
   private readonly layersAt = new Uint8Array(MAX_NESTED_LAYERS + 1)
   private open = 0
   private started = true
   private allowance = 0
 
   /**
-   * Starts on the content that `PacketOpener` found: a message or a compound, with its type byte.
+   * Prepares to read a packet that `PacketOpener` has unwrapped. `start` is the offset of the first
+   * type byte.
    */
   reset(bytes: Uint8Array, start: number, end: number): void {
     this.bytes = bytes
@@ -68,7 +70,11 @@ export class MessageCursor {
     return false
   }
 
-  /** Unwraps the message at `start`. Returns false if it is a compound, whose parts come next. */
+  /**
+   * Reads the type of the message at `start`, and decompresses the message if necessary. Returns
+   * true if there is a message or a failure to report. For a valid compound it returns false, and
+   * `next` continues with the parts.
+   */
   private enter(layers: number): boolean {
     for (;;) {
       if (this.start >= this.end) return this.refuse('empty')

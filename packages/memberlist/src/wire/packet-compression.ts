@@ -5,8 +5,9 @@ import type { RejectionReason } from './rejection.ts'
 import { snappyDecompress } from './snappy.ts'
 
 /**
- * The maximum decompressed size of a UDP packet. Honest ones are at most 64 KiB before compression.
- * Go allows 40 MiB, which would take most of a second for one packet.
+ * The maximum decompressed size of a UDP packet. A real member puts at most 64 KiB into a packet
+ * before compressing it. Go accepts 40 MiB, but decompressing that much would take most of a
+ * second.
  */
 export const PACKET_DECOMPRESSED_BYTES = 1024 * 1024
 
@@ -80,11 +81,12 @@ let run = 0
  * Returns a lower bound for the compressed size. This is much cheaper than compressing, and rules
  * out compression for most single messages.
  *
- * An LZW code stands for a phrase that has occurred before, and phrases grow by one byte at a time.
- * So two adjacent bytes can share a code only if that pair has occurred before. Three bytes can
- * share one only if they have occurred at a point where their first pair was already known. Cutting
- * the input into the longest pieces that obey these rules gives the fewest pieces, and LZW needs at
- * least as many codes. A hash collision makes a pair count as seen, which only lowers the bound.
+ * LZW learns byte sequences one byte at a time. It can write "ab" as one code only if "ab" has
+ * occurred before. It can learn "abc" only at a point where it already knows "ab". We cut the input
+ * into the longest pieces that these two rules allow. No other cut gives fewer pieces, so LZW needs
+ * at least one code per piece.
+ *
+ * A hash collision makes a new sequence look known, which only lowers the bound.
  */
 export function smallestCompressed(bytes: Uint8Array, start = 0, end = bytes.length): number {
   if (run === 0xffff) {

@@ -92,8 +92,8 @@ export class PacketOpener {
   }
 
   /**
-   * Whether the packet looks like plaintext. Either its first byte is not an encryption version, or
-   * it starts like a ping, with the key "Node" or "Nack".
+   * Whether the packet looks like plaintext. An encrypted packet starts with 0 or 1, but so do the
+   * two ping messages. We recognise those by their first key, "Node" or "Nack".
    */
   private looksPlain(): boolean {
     const { bytes, start, end } = this

@@ -6,9 +6,10 @@ import { CONTAINER, ILLEGAL, lengthSize, PAIRS, VALUE_FORMS } from './value-form
 export const MAX_SKIP_DEPTH = 1024
 
 /**
- * The maximum number of entries in a struct, and of skipped values in it, including nested ones.
- * The protocol's structs have at most 8, and later releases will not need thousands. The limit
- * matters because a struct on a stream is parsed again whenever more of it arrives.
+ * Limits the number of entries in a struct. It also limits how many unknown values we skip in one
+ * struct, including nested values. A huge struct would be costly, because a stream parses it again
+ * whenever more bytes arrive. The protocol's structs have at most 8 entries, and later releases
+ * will not need thousands.
  */
 const MAX_STRUCT_VALUES = 2_048
 
@@ -225,8 +226,8 @@ export class Reader {
   }
 
   /**
-   * Reads the length of a string or byte array, and checks that it is complete. Nil or an error
-   * gives -1.
+   * Reads the header of a string or byte array, and returns its length. Fails if the content is
+   * truncated. Returns -1 for nil and after an error.
    */
   private rawLength(): number {
     const at = this.position

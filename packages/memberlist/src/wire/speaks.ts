@@ -4,14 +4,19 @@ import { copyBytes } from './span.ts'
  * The protocols that a member supports in addition to memberlist. It announces them in a record at
  * the end of its metadata, so that no peer sends it messages that it would not understand:
  *
- *     metadata   what the application set | record
- *     record     ff 80, only if the application set nothing | store tag u16, if flag 8 | flags u8
- *                | versions u8 | port u16 | length u8, of all before it in the record | f5 68 6c
+ *     metadata = the application's bytes, then the record
+ *     record   = ff 80           only if the application set no metadata
+ *                store tag u16   only if flag 8 is set
+ *                flags u8
+ *                versions u8     of its links: lowest << 4 | highest, or 0 without links
+ *                port u16        of its links, or 0 without links
+ *                length u8       the size of the fields above
+ *                f5 68 6c        marks the record
  *
- * Flag 1 says that the application's thread does not answer, and flag 2 that the member keeps the
- * replicated map. Since 0.5, flag 4 says that it tolerates false failure reports, and the upper four
- * bits say which lease store it uses. The versions (lowest << 4 | highest) and the port are those of
- * its links, or zero without links. The record is read from its end, and new fields go in front.
+ * Flag 1 means that the application's thread is unresponsive. Flag 2 means that the member keeps
+ * the replicated map. Since 0.5, flag 4 means that it tolerates false failure reports, and the upper
+ * four bits identify its kind of lease store. The record is read from its end, so new fields go in
+ * front.
  *
  * Go programs forward the metadata unchanged. Serf reads metadata that begins with ff as tags, and
  * ignores any bytes after them. The prefix ff 80 is an empty list of tags.
@@ -97,9 +102,9 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
 }
 
 /**
- * Whether this may be a toolkit member older than 0.5. When such a member collects votes for a
- * lease, it drops a voter as soon as that voter is reported as failed, so a false failure report is
- * unsafe.
+ * Whether the metadata may belong to a member with a toolkit older than 0.5. Such a member takes a
+ * failure report as proof that a process has exited, and stops waiting for its vote on a lease. A
+ * false report is therefore unsafe.
  */
 export function takesFailureAsProof(meta: Uint8Array): boolean {
   const hasLinks = splitMeta(meta).speaks?.links !== undefined

@@ -42,10 +42,13 @@ type Steps<Result> = Generator<'more' | 'busy', Result, undefined>
  * Reads one message from a stream as its bytes arrive, in slices of work. `stream-sealer.ts`
  * describes the format.
  *
- * For n received bytes, the buffer takes at most 2n, decryption adds n, and decompression adds at
- * most twice its output. n is at most 20 MiB if the stream is encrypted and 60 MiB otherwise, and
- * the decompressed size is at most 40 MiB. A length that is merely announced allocates nothing.
- * Before each step, `needs` gives the memory required, so that many streams can share one limit.
+ * Many streams share one memory limit, so `needs` tells the caller how much the next step requires.
+ * The reader allocates memory only for bytes that have arrived, not for the stream's announced
+ * length. The buffer takes up to twice the received size, and decryption adds one copy.
+ * Decompression adds up to twice its output.
+ *
+ * A stream may carry 20 MiB if it is encrypted, and about 60 MiB otherwise. The decompressed
+ * message may have up to 40 MiB.
  */
 export class StreamReader {
   failure: RejectionReason | undefined = undefined

@@ -3,7 +3,7 @@ import type { RejectionReason } from './rejection.ts'
 
 /**
  * The texts of the err messages that we send if a request fails before its type is known, or if we
- * are overloaded. All but `overloaded` match Go's `readStream`, because operators know those texts
+ * are overloaded. They follow Go's `readStream` where possible, because operators know those texts
  * and search for them. We send no reply for a wrong label, a stream that just ends, or an invalid
  * message whose type is known.
  */

@@ -15,8 +15,8 @@ import { FRAME_LENGTH, type StreamRole, streamAdditional, writeFrame } from './s
 //          ( 0a length u32 encrypted | plain )         encrypted holds plain
 // plain  = 09 compress struct | message                compress struct holds message
 //
-// The length counts all of `encrypted`. Its additional authenticated data is 0a, the length and the
-// label. That also applies to replies, although they do not carry the label.
+// The length is the size of `encrypted`. The cipher also authenticates 0a, the length and the label.
+// A reply does not carry the label, but the label is still authenticated with it.
 
 /**
  * From this size on, we compress a few samples first to see whether compressing the message pays
@@ -33,8 +33,8 @@ const MIN_SAMPLE_BYTES = 256
 /** LZW starts afresh after some 4,000 codes, so a longer sample would show nothing new. */
 const MAX_SAMPLE_BYTES = 4_096
 /**
- * We send a message uncompressed only if compressing samples of it makes them larger by more than
- * this factor. The margin is needed because short samples compress worse than the whole message.
+ * We skip compression only if it makes the samples grow by more than this factor. Slight growth
+ * proves nothing, because short samples compress worse than the whole message.
  */
 const CLEAR_GROWTH = 1.05
 

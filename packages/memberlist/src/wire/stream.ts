@@ -14,8 +14,11 @@ export type StreamRole = 'request' | 'reply'
 export type StreamProgress = 'more' | 'busy' | 'done' | 'rejected'
 
 /**
- * A complete, valid message from a stream. The range [start, end) has the struct of a ping, ack or
- * err, the header, members and user state of a push/pull, or the payload of a user message.
+ * A complete, valid message from a stream. The range [start, end) holds its body:
+ *
+ *   ping, ack, err   the struct
+ *   push/pull        the header, the members and the user state
+ *   user message     the payload
  */
 export interface StreamMessage {
   readonly type: number

@@ -13,9 +13,10 @@ export function lengthSize(form: number): number {
 }
 
 /**
- * The format of the value after each lead byte. The low 8 bits are a fixed number of bytes, or of
- * values for a container. The next bits give the size of a length field, whose value is added to
- * that number. The highest bits are flags.
+ * Describes the value that follows each lead byte. An entry has three parts. Bits 0 to 7 are a
+ * fixed length. Bits 8 to 10 are the size of a length field in the input, which adds to the fixed
+ * length. The higher bits are flags. Lengths count bytes, except in a container, where they count
+ * elements or pairs.
  */
 export const VALUE_FORMS = new Uint16Array(256)
 VALUE_FORMS.fill(CONTAINER | PAIRS, 0x80, 0x90)

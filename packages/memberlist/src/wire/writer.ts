@@ -92,7 +92,7 @@ export class Writer {
     this.position = position + length
   }
 
-  /** Writes a field that is unsigned in Go, of up to 32 bits, in the shortest unsigned encoding. */
+  /** Writes a Go unsigned integer of up to 32 bits, in its shortest encoding. */
   unsigned(value: number): void {
     if (value < 0x80) {
       this.u8(value)

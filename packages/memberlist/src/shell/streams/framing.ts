@@ -18,8 +18,8 @@ import { refusalSentences } from '../events/warnings.ts'
 /** How many bytes are compressed and encrypted at a time: a few milliseconds of work. */
 const SLICE_BYTES = 128 * 1024
 /**
- * How many bytes are decoded at a time. A message below this size reserves little more memory than
- * its own size.
+ * How many bytes are decoded at a time. A small message usually takes a single step, and then
+ * reserves no extra memory for decompression.
  */
 const READ_BYTES = 64 * 1024
 
@@ -117,7 +117,7 @@ export async function readMessage(
   }
 }
 
-/** @throws MemberlistError ERR_PROTOCOL when the peer answered with an error */
+/** @throws MemberlistError ERR_PROTOCOL if the reply is an error or has an unexpected type */
 export function checkReply(message: StreamMessage, expected: number, peer: string): void {
   if (message.type === expected) return
   if (message.type === ERR) {

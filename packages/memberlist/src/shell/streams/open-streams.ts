@@ -2,8 +2,8 @@ import type { Clock } from '../../clock.ts'
 import type { StreamConnection } from '../../transport/transport.ts'
 
 /**
- * How often a stream's deadline may be extended per timeout period. Resetting every timer after
- * every message would cost a third more CPU.
+ * Limits how often we extend a stream's deadline. With a timeout of 10 s, extensions are at least
+ * 100 ms apart. Resetting every timer after every message would cost a third more CPU.
  */
 const EXTENSIONS_PER_TIMEOUT = 100
 

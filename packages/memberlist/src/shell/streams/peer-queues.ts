@@ -24,7 +24,8 @@ export interface QueuedStream {
 }
 
 /**
- * Queues streams per peer, and runs a few at a time, in order. Callers limit the queues' length.
+ * Keeps a queue of streams for each peer. The streams start in order, and only a limited number run
+ * at a time. Callers must limit the length of the queues.
  */
 export class PeerQueues {
   /** The number of running and waiting streams, for all peers together. */

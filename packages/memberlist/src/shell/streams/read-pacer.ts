@@ -10,14 +10,14 @@ const ROOM_POLL_MS = 20
 const POLLED_STREAMS = 256
 const READS_PER_HOST = 4
 /**
- * If more streams than this are open, small requests also wait in a queue for their host, as large
- * requests always do.
+ * Small requests are normally read at once. If more streams than this are open, they wait in a
+ * queue for their host. Large requests always go through such a queue.
  */
 const MANY_STREAMS = 32
 const LARGE_BYTES = 64 * 1024
 /**
- * If no request from a host finishes for this long, its queued requests stop waiting for their
- * turn. Only the `StreamLimiter` then restricts them.
+ * If a host's queue makes no progress for this long, we read its waiting requests anyway. The
+ * `StreamLimiter` still limits their memory.
  */
 const STALL_MS = 2_000
 /** How long a large request may wait while other requests from the same host are read. */
@@ -45,8 +45,8 @@ export class ReadPacer {
   }
 
   /**
-   * Reads an incoming request. Go's memberlist opens all streams of a burst at once, so we read
-   * only a few requests per host at a time.
+   * Reads an incoming request. Go's memberlist may open many streams at once, so requests can be
+   * queued by host. Large requests always are, and small ones only while many streams are open.
    */
   async request(
     limited: LimitedStream,
@@ -86,8 +86,8 @@ export class ReadPacer {
   }
 
   /**
-   * Queues a large request. The request keeps its slot until it is fully read, because otherwise
-   * the memory would fill up with partial messages.
+   * Queues a large request, which keeps its slot until it is fully read. If we read many large
+   * requests at once, they could use up the memory before any of them is complete.
    */
   private async waitAsLarge(
     limited: LimitedStream,

@@ -8,14 +8,14 @@ import { isPeerFull } from './framing.ts'
  */
 const MIN_STREAMS = 12
 /**
- * Limits the concurrency of large messages. A message of n bytes starts only while fewer than
- * `MAX_OPEN_BYTES` / n streams to the peer are open. This is no cap on the total, because the open
- * streams may carry larger messages.
+ * Gives large messages fewer concurrent streams. For example, a message of 4 MiB starts only while
+ * fewer than four streams to the peer are open. This is no cap on the total, because those streams
+ * may carry larger messages.
  */
 const MAX_OPEN_BYTES = 16 * 1024 * 1024
 /**
- * How long we keep the number of concurrent streams low after a peer refused a stream as
- * overloaded. Refusing streams costs the peer time too.
+ * How long we open fewer streams to a peer after it has reported an overload. Even a refused stream
+ * costs the peer time, so we do not try more streams again too soon.
  */
 const BACK_OFF_MS = 30_000
 
@@ -24,11 +24,12 @@ const BACK_OFF_MS = 30_000
  * window, and the backlog is the number of unfinished messages to the peer.
  *
  *   a stream fails or is slow                          the window halves
+ *   a stream succeeds soon after an overload reply     the window halves
  *   a stream succeeds, and the backlog has grown       the window widens by one
  *
- * The window widens only while the backlog grows, which would otherwise end in `ERR_OVERLOAD`. A
- * single burst, or a caller that awaits its messages, loses nothing by waiting. If many such
- * senders widened their windows, they would overload the peer.
+ * A growing backlog needs a wider window, or the queue fills up and sending fails with
+ * `ERR_OVERLOAD`. A single burst can simply wait, and so can a caller that awaits its messages. If
+ * many such senders widened their windows, they would overload the peer.
  */
 export class SendWindow {
   private readonly clock: Clock
@@ -37,9 +38,9 @@ export class SendWindow {
   private streams = MIN_STREAMS
   private narrowUntil = 0
   /**
-   * A measure of how far the backlog has grown: the largest number of unfinished messages so far,
-   * plus the number of sends that we refused because the queue was full. It never decreases. The
-   * window widens only if this value rose while a stream was running.
+   * Shows whether messages to the peer are piling up. It rises when the number of unfinished
+   * messages reaches a new peak, and when a full queue refuses a message. It never decreases. A
+   * finished stream widens the window only if this value rose while that stream ran.
    */
   private demand = 0
   /** The round-trip time, estimated as the shortest time that connecting has taken. */
@@ -47,15 +48,15 @@ export class SendWindow {
 
   constructor(clock: Clock, timeoutMs: number) {
     this.clock = clock
-    // A stream counts as slow after a third of the timeout, which makes the window shrink well
-    // before streams time out. The margin is needed because the number of streams can double before
-    // any of them slows down, and the peer closes a stream that it cannot read in time.
+    // The window must shrink well before streams time out, because the peer closes a stream that it
+    // cannot read in time. The margin is wide, since the window can double before any stream slows
+    // down.
     this.slowMs = timeoutMs / 3
   }
 
   widthFor(bytes: number): number {
-    // A message occupies its stream for two round trips. Allowing two streams per millisecond of
-    // round-trip time therefore gives 1,000 messages a second, even to a distant peer.
+    // A distant peer needs more streams, because each message occupies its stream for two round
+    // trips. With a round trip of 50 ms, it takes 100 streams to send 1,000 messages a second.
     const forDistance = Math.min(2 * (this.roundTripMs ?? 0), limits.distantStreams)
     return Math.min(Math.max(this.streams, forDistance), MAX_OPEN_BYTES / bytes)
   }
@@ -88,9 +89,9 @@ export class SendWindow {
   }
 
   /**
-   * Starts timing a connection attempt, and returns the function to call once it has connected. The
-   * timing begins only after the event loop has polled the socket once, so that our own busy event
-   * loop does not make the peer look distant.
+   * Starts timing a connection attempt, and returns the function to call once it has connected. A
+   * busy event loop reports the connection late, which would make the peer look distant. So the
+   * timing starts only after the loop has had one chance to report it.
    */
   private timeDial(): () => void {
     const { clock } = this

@@ -8,9 +8,9 @@ const SMALL_BYTES = 512 * 1024
 const IDLE_MS = 1_000
 
 /**
- * Until this many incoming streams are open, each counts as a whole stream towards `maxStreams`. A
- * later stream counts as a fraction if it comes from a known member's host. The first few skip that
- * check, because it may scan the whole member list.
+ * The first few incoming streams each take a whole slot of `maxStreams`. Further streams share
+ * slots if they come from a known member's host. Looking up the host may scan the whole member
+ * list, which is not worth it for so few streams.
  */
 const FEW_STREAMS = 4
 
@@ -26,8 +26,8 @@ export interface LimitedStream {
    */
   isTrusted: boolean
   /**
-   * True once we have replied and need no more input from the peer. Such a stream is never evicted,
-   * because closing it would not free its memory.
+   * True once we have replied to a push/pull, and only have to merge the peer's state. Such a
+   * stream is never evicted, because closing it would not free that state's memory.
    */
   isAnswered: boolean
   isEvicted: boolean
@@ -45,20 +45,22 @@ export interface Shortage {
 }
 
 /**
- * Enforces the limits that all open streams share: `maxStreams` slots (`places`) for incoming
- * streams, and `limits.streamBytes` of memory for all streams. Any client can open a stream and
- * send nothing, or announce a message of 20 MiB. So when a limit is reached, we evict the longest
- * idle stream of the host that uses the most. A stream that we opened, or that has sent a valid
- * request, is evicted only after it has been idle for a second.
+ * Enforces the two limits that streams share. Incoming streams share `maxStreams` slots (`places`),
+ * and all streams share `limits.streamBytes` of memory.
+ *
+ * Any client can open a stream and send nothing, or announce a message of 20 MiB. It must not lock
+ * others out, so at a limit we evict a stream. We pick the host that uses the most, and then its
+ * longest idle stream. Trusted streams (see `isTrusted`) are spared until they have been idle for a
+ * second.
  *
  *   a new stream                 evicts another stream, or is evicted itself if none qualifies
  *   a small memory reservation   evicts a stream that holds much memory
  *   a large memory reservation   evicts a stream of a host that uses more memory, or an idle stream
  *                                of a host that uses as much. If there is no such stream, it waits
  *
- * An incoming stream normally occupies one slot, but several streams from a known member's host
- * share one. This is because Go's memberlist opens all streams of a burst before it writes to any
- * of them, and would not notice that we had closed one.
+ * An incoming stream normally occupies one slot, but a known member's host may fit several streams
+ * into one. Go's memberlist needs this room, because it opens all streams of a burst before it
+ * writes to any. It would not notice that we had closed one.
  */
 export class StreamLimiter {
   /** The open streams, longest idle first. `maxStreams` limits the incoming streams among them. */

@@ -25,9 +25,10 @@ interface Peer {
  * Sends the application's messages over streams. Unlike Go's memberlist, it sends no faster than
  * each peer reads.
  *
- * A message, whether queued or already on an open stream, times out if the peer finishes no earlier
- * message for `tcpTimeoutMs`. So a slow peer causes no errors while it keeps reading, and later
- * messages cannot keep a stuck stream open.
+ * A message may have to wait for earlier ones, in our queue or on an open stream. Its timeout
+ * (`tcpTimeoutMs`) restarts when the peer finishes an earlier message. So a slow peer causes no
+ * errors while it keeps reading. Later messages do not restart the timeout, so they cannot keep a
+ * stuck stream open.
  */
 export class UserStreams {
   /** The unfinished messages that had to wait for their turn. */
@@ -58,8 +59,8 @@ export class UserStreams {
       streams: new OpenStreams(clock, settings.tcpTimeoutMs),
     }
     const unfinished = this.queues.sizeOf(address)
-    // Refuse the message if this peer already holds as many queue slots as are still free. A burst
-    // to one peer then leaves room for the other peers.
+    // All peers share the queue slots. One peer may take only half of the slots that the others
+    // leave free, so a burst to that peer cannot crowd them out.
     const isRefused = unfinished >= 2 * limits.userStreams - this.queues.size
     peer.window.offered(unfinished, isRefused)
     if (isRefused) throw overloaded(`${this.queues.size} reliable messages`)

@@ -62,8 +62,8 @@ export class FramedTransport implements TcpTransport {
     const transport = new FramedTransport({ host, port }, streamSettings(options), framing, sockets)
     transport.local = { host, port: await listen(transport.server, host, port) }
     transport.server.on('error', () => transport.counters.acceptErrors++)
-    // Deadlines are measured in ticks of this timer, not in clock time, so that a process that was
-    // blocked does not time out all its peers at once.
+    // Packet connections count their deadlines in ticks of this timer, not in clock time. A process
+    // that was blocked then does not time out all its peers at once.
     transport.ticker = setInterval(() => transport.tick(), 1_000).unref()
     return transport
   }

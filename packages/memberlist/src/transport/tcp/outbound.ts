@@ -16,8 +16,8 @@ interface Peer {
 }
 
 /**
- * When a connection is replaced, and when its current operation times out. Both are counted in
- * ticks, which are one second apart.
+ * A connection's deadlines, in ticks of one second. The connection is replaced at `retireAt`, and
+ * its current operation times out at `failAt`.
  */
 interface Deadlines {
   readonly retireAt: number
