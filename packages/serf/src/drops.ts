@@ -4,8 +4,8 @@ import type { DropReason } from './protocol/effects.ts'
 const WARNING_INTERVAL_MS = 60_000
 
 /**
- * The warnings for lost user events. Other drops are only counted, but an application cannot notice
- * a lost event by itself.
+ * Lost user events cause these warnings, because an application cannot notice the loss by itself.
+ * Other dropped messages are only counted.
  */
 const warnings: Partial<Record<DropReason, (total: number) => SerfWarning>> = {
   'missed-event': (total) => ({

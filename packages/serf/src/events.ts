@@ -60,8 +60,8 @@ export function openQueue(signal: AbortSignal | undefined): Readable {
   // Check the signal here, because Node's own error would quote the value, which may be a secret.
   check(!signal || 'aborted' in Object(signal), 'signal', 'an AbortSignal')
   const queue = new Readable({ objectMode: true, read: () => undefined, signal })
-  // An abort is thrown in the reader's loop. If there is no reader, this listener keeps the abort
-  // error from crashing the process.
+  // Aborting the signal makes the queue emit an error, which the `for await` loop throws. If no
+  // loop is running, this listener keeps that error from crashing the process.
   return queue.on('error', () => undefined)
 }
 
