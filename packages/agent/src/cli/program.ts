@@ -182,10 +182,9 @@ async function runCommand(
   const { flags, run, streams } = specification
   const environment = cleanEnvironment(surroundings.environment)
   const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
-  // Environment variables and the configuration file are shared by all commands, so a name that
-  // this command does not know may be another command's flag. Loading all commands is slow, so we
-  // do it only to validate a configuration file, or when `agent` has to warn about unknown
-  // variables.
+  // All commands share the environment and the configuration file, so an unknown name may be
+  // another command's flag. To find out, we must load all commands, which is slow. We do that only
+  // to validate a configuration file, or before `agent` warns about an unknown variable.
   const own = flagNames([specification])
   const hasUnknownVariables = unknownVariableWarnings(environment, own.keys()).length > 0
   const isAgent = specification.name === 'agent'

@@ -11,8 +11,8 @@ import type { Resolved } from './resolve.ts'
 type ResolvedFlags = Resolved<typeof agentFlags>
 
 /**
- * The agent's flag values after they have been validated against each other, with host names
- * resolved to IP addresses.
+ * The agent's flag values after they have been validated against each other. Host names in `bind`,
+ * `advertise` and `http` have been resolved to IP addresses.
  */
 export interface AgentConfiguration extends Values<typeof agentFlags>, GossipConfiguration {
   /**
@@ -79,9 +79,9 @@ async function resolveHost(address: GivenAddress, label: string): Promise<GivenA
 }
 
 /**
- * Returns whether this member will advertise an IPv6 address. If so, the caller replaces a bind
- * address of 0.0.0.0 with `::`, because 0.0.0.0 accepts only IPv4. An IPv6-only pod needs that: our
- * Docker image binds 0.0.0.0 by default, since `::` fails on kernels without IPv6.
+ * Whether this member will advertise an IPv6 address. It must then listen on `::`, because 0.0.0.0
+ * accepts only IPv4. This happens when our Docker image runs in an IPv6-only pod. The image binds
+ * 0.0.0.0 by default, because `::` fails on kernels without IPv6.
  */
 function needsIPv6(advertise: GivenAddress | undefined): boolean {
   return isIP(advertise?.host ?? advertiseHost('0.0.0.0') ?? advertiseHost('::') ?? '') === 6
@@ -106,9 +106,9 @@ function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress,
 }
 
 /**
- * Refuses to listen beyond loopback without protection. Gossip needs a key, and the HTTP API needs
- * a token. TLS can replace the key only with `--no-links`, because it does not cover links, the TCP
- * connections for topics, requests and the store. `--insecure` skips this check.
+ * Refuses to listen beyond loopback without protection, unless `--insecure` is set. Gossip needs a
+ * key, and the HTTP API needs a token. TLS protects gossip, but not the links (TCP connections for
+ * topics, requests and the store). So TLS can replace the key only with `--no-links`.
  */
 function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
   if (values.insecure) return

@@ -19,8 +19,9 @@ export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv
   readonly settings: Settings
   readonly tls: TlsOptions | undefined
   /**
-   * Whether the agent runs the Serf protocol. `--serf` turns it on. So do Serf's delegate protocol
-   * versions in `--set`, because earlier releases joined Serf clusters that way.
+   * Whether the agent runs the Serf protocol. `--serf` turns it on. Setting Serf's delegate
+   * protocol versions with `--set` also turns it on, because earlier releases joined Serf clusters
+   * that way.
    */
   readonly speaksSerf: boolean
 }

@@ -78,9 +78,9 @@ function find(
 }
 
 /**
- * Returns a warning for each source of `--set` values that another source overrides. Users may
- * expect the sources to be merged, but merging could activate an insecure setting that they have
- * forgotten.
+ * Warns about settings that are ignored. For example, a single `--set` flag replaces all settings
+ * in `HEARSAY_SET` and in the configuration file. We do not merge them, because that could activate
+ * an insecure setting that the user has forgotten.
  */
 function replacedSettings(used: Origin, { environment, file }: Layers): string[] {
   const sources = [

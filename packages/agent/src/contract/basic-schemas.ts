@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { wholeNumber } from '../configuration/flag.ts'
 import { Refusal } from '../configuration/refusal.ts'
 
-/** The name in the OpenAPI document of each schema for a request or response body. */
+/** Maps each request or response schema to its name in the OpenAPI document. */
 export const shapeNames = new Map<z.ZodType, string>()
 
 export function named<Shape extends z.ZodType>(name: string, shape: Shape): Shape {

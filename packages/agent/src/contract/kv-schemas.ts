@@ -53,8 +53,8 @@ export const kvPageEndSchema = z.object({
   /** Why the agent may lack keys, or false if it has all. Release 0.7 omits this field. */
   incomplete: z.union([text, z.literal(false)]).optional(),
   /**
-   * What the operator should do about the missing keys. It is set only if the agent is alone, so
-   * that exporting from another agent may be impossible.
+   * What the operator should do about the missing keys. It is set only if the agent is alone. The
+   * usual advice, to export from another agent, may not work then.
    */
   remedy: text.optional(),
   /**

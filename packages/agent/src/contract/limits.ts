@@ -40,13 +40,14 @@ export const httpLimits = {
   /** Maximum simultaneous watchers of keys. Event streams do not count towards `connections`. */
   watchers: 10_000,
   /**
-   * Maximum total of unsent bytes for all clients of one kind of event stream. It matters only with
-   * more than `streamReaders` clients, because fewer cannot exceed it under `behindBytes`.
+   * Maximum unsent bytes for one kind of event stream, summed over its clients. Only watchers of
+   * keys are numerous enough to reach it. Other streams are already limited to `streamReaders`
+   * clients with `behindBytes` each.
    */
   allBehindBytes: 64 * MiB,
   /**
-   * The longest time after its start for which an agent delays requests while it copies the other
-   * members' keys.
+   * A starting agent delays requests while it copies the other members' keys. It stops delaying
+   * them after this long, even if the copy is incomplete.
    */
   firstCopyMs: 10_000,
   /** Maximum requests that wait while an agent loads its store from disk. More are refused. */

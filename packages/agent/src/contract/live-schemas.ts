@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { count, instant, named, object, text } from './basic-schemas.ts'
 
 /**
- * The schemas in this file serve the dashboard: the metric history, and how far a write has
- * replicated (its spread).
+ * Schemas for two features of the dashboard: the history of the metrics, and tracing which members
+ * have received a write.
  */
 const counts = z.array(count)
 const counted = (what: string) => counts.describe(`${what}, in the interval`)

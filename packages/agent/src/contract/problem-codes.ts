@@ -4,7 +4,7 @@ import type { ErrorCode as ClusterErrorCode } from 'hearsay'
 
 const seeApi = 'GET /openapi.json describes the parameters and body of each route.'
 
-/** The status and hint for each error code that only the HTTP API uses. */
+/** The status and hint for each error code that the agent adds to those of our libraries. */
 const ownProblems = {
   ERR_BODY: [400, seeApi],
   ERR_FILE: [507, 'Make room on that disk or repair it.'],

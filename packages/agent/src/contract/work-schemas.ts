@@ -5,8 +5,8 @@ import { someOf } from '../configuration/flag.ts'
 import { count, flagText, instant, object, text, wholeNumberText } from './basic-schemas.ts'
 import { dataSchema } from './topic-schemas.ts'
 
-// These two lists repeat the toolkit's, so that the commands that import this file need not load
-// it.
+// These two lists are copied from the toolkit. Importing them would make CLI commands load the
+// toolkit.
 export const listNames = ['locks', 'singletons', 'objects', 'jobs'] as const
 const outcomes = ['running', 'done', 'failed', 'undecided', 'lost'] as const
 export const maxRows = 5_000

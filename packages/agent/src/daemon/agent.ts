@@ -107,7 +107,7 @@ export class Agent implements AgentServices, Disposable {
 
   constructor(parts: AgentParts) {
     this.leaving = this.left.signal
-    // Each waiting HTTP request adds one listener to this signal.
+    // Each pending `POST /v1/ask` request adds a listener to this signal.
     setMaxListeners(0, this.leaving)
     this.parts = parts
     this.list = parts.list
@@ -227,8 +227,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Whether a message is part of the Go example's store protocol or of Serf's, and so must not
-   * become an event. Some of Serf's messages contain gossip keys.
+   * Whether a message belongs to an internal protocol: Serf, or the Go example's store. Such
+   * messages must not become events. Some Serf messages even contain gossip keys.
    */
   private isInternal(message: Uint8Array): boolean {
     if (this.parts.hidesSerfMessages) return isSerfMessage(message)
@@ -324,8 +324,8 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Performs the join at startup. If the agent started with an empty store, the promise stays
-   * pending for as long as the cluster refuses this agent's key or label.
+   * Performs the join at startup. If the agent started with an empty store and without
+   * `--require-join`, the promise stays pending while the cluster refuses its key or label.
    */
   joinCluster(addresses: readonly string[], timeoutMs: number | undefined): Promise<void> {
     return this.readiness.joinRefusal.follow(
@@ -386,9 +386,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Records the outcome of a join. If no address was joined and at least one failed, the agent is
-   * still looking for its cluster (`isSeeking`). The agent's own address does not count as a
-   * failure. A name conflict does not count as looking either, because the cluster did answer.
+   * Records the outcome of a join, and whether the agent is still looking for its cluster
+   * (`isSeeking`). An agent that found only its own address is not looking. Neither is an agent
+   * whose name is taken, because the cluster did answer.
    */
   private joined(result: Omit<JoinResult, 'errors'>): void {
     const { reached, errors } = joinedJson(result)
@@ -451,14 +451,14 @@ const dismissal = 'hearsay:dismiss'
 const dismissalMs = 3_000
 const handOverMs = 1_000
 /**
- * The time limit for handing over the keys. Supervisors usually allow 30 s for a shutdown, and this
- * leaves some of that for the other steps. With `firstCopyLeaveMs`, a shutdown can still take much
- * longer.
+ * The time limit for handing over the keys. Supervisors usually allow 30 s for a shutdown, and the
+ * other steps need some of that. A shutdown can still take much longer when `firstCopyLeaveMs`
+ * applies.
  */
 const handOverKeysMs = 24_000
 /**
- * The time limit for leaving if the member that takes over our keys has joined only during the
- * shutdown. That member needs every key, not only the last few writes.
+ * A leaving agent may have to find a new member to take over its keys. That member needs every key,
+ * not only the last few writes, so leaving gets this longer timeout.
  */
 const firstCopyLeaveMs = 40_000
 

@@ -1,6 +1,6 @@
-// Moves entries between an agent and an export file, in batches. A large value needs an HTTP
-// request of its own. So does every key of an agent of 0.6 or earlier, which has no batch routes.
-// These single requests use routes that every release has.
+// Moves entries between an agent and an export file, in batches. A large value is sent in an HTTP
+// request of its own, on a route that every release has. Agents of 0.6 and earlier have no batch
+// routes, so all their keys are sent that way.
 import { kvLimits } from '@hearsay/kv'
 import { z } from 'zod'
 import {
@@ -105,9 +105,9 @@ export async function writeEntries(
     ? [batchKeys, batchBytes]
     : [MAX_CALLS, kvLimits.valueBytes]
   for await (const lines of groups(parts, maxLines, maxBytes, (line) => Buffer.byteLength(line))) {
-    // A proxy may reject a body above `PROXY_BODY_BYTES`. A group ends as soon as it reaches
-    // `batchBytes`, so only its last line can push it over that limit. That line is then sent in a
-    // request of its own.
+    // A proxy may reject a body above `PROXY_BODY_BYTES`. If the batch is that large, send its last
+    // line separately. The other lines always fit, because together they are smaller than
+    // `batchBytes`.
     const bodyBytes = lines.reduce(
       (sum, line) => sum + Buffer.byteLength(line) + 1,
       bodyOf([]).length,

@@ -13,8 +13,9 @@ export type ClusterVariable = (typeof clusterVariables)[number]
 export type ClusterVariables = ReadonlyMap<ClusterVariable, string>
 
 /**
- * Returns those variables of `clusterVariables` that are set in the environment. It leaves out
- * `except`, and a `HEARSAY_JOIN` that lists no address.
+ * Reads the environment variables that select a cluster. A `HEARSAY_JOIN` without any address
+ * counts as unset.
+ * @param except a variable to leave out
  */
 export function clusterVariablesOf(
   environment: Surroundings['environment'],

@@ -17,9 +17,9 @@ const sim: File = () => import('./sim.ts')
 type Section = Readonly<Record<string, readonly [summary: string, file: File]>>
 
 /**
- * All commands, grouped by heading in the order of `--help`. Each command has a summary and a
- * function that imports its file, which exports `kv get` as `kvGet`, for example. Files are loaded
- * on demand, so that a plain `hearsay members` does not load the simulator.
+ * All commands, grouped by heading in the order of `--help`. A command's file is imported on
+ * demand, so that `hearsay members` does not load the simulator. The file must export the command
+ * under its name in camel case, such as `kvGet` for `kv get`.
  */
 const sections: Readonly<Record<string, Section>> = {
   'Run agents:': {
@@ -120,8 +120,9 @@ interface Group {
   readonly summary: string
   readonly examples: AnyCommand['examples']
   /**
-   * The read-only subcommand to suggest if the user left it out, as in `hearsay kv greeting`. The
-   * first item is the suggestion for a command line with one operand, and the second for two.
+   * The read-only subcommands to suggest when the user forgets to type one. For `['list', 'get']`,
+   * `hearsay map flags` suggests `list`, and `hearsay map flags checkout` suggests `get`. The
+   * number of operands selects the item.
    */
   readonly guesses?: readonly ('get' | 'list' | undefined)[]
 }

@@ -40,9 +40,9 @@ const joinMs = 10_000
 const answerMs = 2_000
 
 /**
- * Defines a command that works without a running agent. If the user named no agent, and no agent at
- * the default address matches the `HEARSAY_` environment variables, the command starts a temporary
- * agent in its own process. That agent joins the application's cluster until the command ends.
+ * Defines a command that also works without a running agent. It uses the agent that the user named,
+ * or else a suitable agent at the default address. If there is neither, it starts a temporary agent
+ * in its own process. That agent joins the application's cluster until the command ends.
  */
 export function clusterCommand<Own extends Flags, Input = undefined>(
   specification: Omit<ClientSpecification<Own>, 'run' | 'changes'> & {

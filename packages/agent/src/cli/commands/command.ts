@@ -57,13 +57,15 @@ export interface ClientSpecification<Own extends Flags>
   extends Omit<CommandSpecification<ClientFlags<Own>, ClientInvocation<Own>>, 'flags'> {
   readonly flags?: Own
   /**
-   * An environment variable to skip when checking that the agent belongs to the user's cluster. For
-   * example, `keys add` changes the agent's keys, so they need not match `HEARSAY_KEY` yet.
+   * An environment variable that the agent does not have to match. Normally a mismatch means that
+   * the agent belongs to another cluster. But a user may run `keys add` to give the agent the key
+   * in `HEARSAY_KEY`.
    */
   readonly changes?: ClusterVariable
   /**
-   * If true, the command calls `introduceAgent` (which prints the names of the cluster and the
-   * agent) itself, so that it can skip that line when it would corrupt the command's output.
+   * Set this if the command calls `introduceAgent` itself. By default, the names of the cluster and
+   * the agent are printed before the command runs. On a terminal, that line could corrupt an
+   * export.
    */
   readonly introducesAgent?: boolean
 }
@@ -72,7 +74,7 @@ const incompleteWarning =
   'Warning: this agent has not copied the keys of the others yet, so some may be missing or out of date.'
 
 /**
- * The timeout for requests that only look for an agent or ask for its name. It is short, because
+ * The timeout for requests that only look for an agent or check its identity. It is short, because
  * the command can continue without an answer.
  */
 export const probeMs = 2_000

@@ -23,11 +23,11 @@ export const doctor = clusterCommand({
   ],
   run: async (invocation) => {
     const { client, output, resolved, values, visitor } = invocation
-    // A command that runs its own temporary agent (`visitor`) first waits for the connections to
-    // all members. That can be slow if a firewall blocks incoming connections: a member that is
-    // trying to connect to us accepts our connection only after its own attempt has failed. We wait
-    // that long only if the user sets `--timeout`, because a long default would delay the report
-    // whenever a member is frozen.
+    // A temporary agent (`visitor`) has just started, so let it connect to all members first. By
+    // default we wait only briefly, because a frozen member would otherwise delay the report. The
+    // user can allow more time with `--timeout`. That helps if our firewall blocks incoming
+    // connections: a member that is dialling us accepts our connection only after its own attempt
+    // has failed.
     const hasTimeout = resolved.origins.timeout.source !== 'default'
     await visitor?.connected(hasTimeout ? values.timeout : undefined)
     const whole = await viewOf(client)
@@ -66,8 +66,9 @@ export const doctor = clusterCommand({
 })
 
 /**
- * Fetches the agent's view of the cluster. An agent that is still loading its keys answers only
- * health checks, so a parallel health check distinguishes it from a hung agent.
+ * Fetches the agent's view of the cluster. The request may time out because the agent is still
+ * loading its keys. Such an agent still answers health checks, so we send one in parallel to tell
+ * it from a hung agent.
  */
 async function viewOf(client: ApiClient): Promise<ViewJson> {
   const health = client.call({ path: '/healthz' }, healthSchema.loose()).catch(() => undefined)

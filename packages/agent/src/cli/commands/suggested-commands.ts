@@ -12,8 +12,8 @@ export function withClientFlags(
   view: ViewJson,
   { resolved: { origins }, values: { config, http } }: Invocation<typeof clientFlags>,
 ): ViewJson {
-  // An address from `HEARSAY_HTTP` is added too, because the variable may have been set for this
-  // one command only.
+  // Add `--http` even if the address came from `HEARSAY_HTTP`. The user may have set that variable
+  // for this one command only.
   const isNamed = origins.http.source === 'flag' || http !== clientFlags.http.initial
   const agent = http.replace(/^http:\/\/(?=[^/]+:\d+$)/, '')
   const complete = (command: string): string => {

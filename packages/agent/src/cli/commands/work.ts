@@ -35,7 +35,8 @@ async function readOverview(
 }
 
 /**
- * Like `output.list`, but prints the sentence in the parameter `none` instead of an empty table.
+ * Prints the rows with `output.list`. If a table would be empty, it prints the sentence `none`
+ * instead.
  */
 function listOr<Row>(
   output: Output,

@@ -19,8 +19,8 @@ export interface InspectInput {
 export type InspectDefaults = Omit<InspectInput, 'bytes' | 'seen'>
 
 /**
- * The schema of one JSON input line. Optional fields may also be null or empty, because capture
- * tools tend to write every field.
+ * The schema of one JSON input line. Capture tools tend to write every field, so optional fields
+ * may be null. `key` and `label` may also be empty.
  */
 const lineSchema = z.looseObject({
   hex: z.string(),

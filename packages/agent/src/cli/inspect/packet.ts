@@ -46,9 +46,9 @@ export function inspectPacket(
     walk(bytes, position, bytes.length, wire.MAX_NESTED_LAYERS)
     return
   }
-  // The whole packet is compressed. This outer layer does not count towards the nesting limit. Its
-  // decompressed size is also not deducted from `allowance`, the budget for compressed messages
-  // inside it.
+  // The whole packet is compressed. A real member limits this outer layer separately from the
+  // messages inside it. So the layer uses up neither a nesting level nor any of the decompression
+  // budget (`allowance`).
   const content = peelCompression(context, bytes, position + 1, bytes.length, allowance)
   walk(content, 0, content.length, wire.MAX_NESTED_LAYERS)
 }

@@ -32,8 +32,8 @@ function headline(verdict: Finding, now: number, paint: Paint): string {
 
 export function noVerdictLine({ members, notices = [], sees }: ViewJson): string {
   const observers = Object.keys(sees)
-  // The agent diagnoses a newly failed member only after it has probed that member's port. Until
-  // then, list the member as suspected.
+  // A member can be in doubt without being diagnosed as faulty, for example while only a minority
+  // considers it failed. List such members as suspected.
   const suspects = members.filter((name) =>
     observers.some((observer) => /suspect|failed/.test(sees[observer]?.[name]?.state ?? '')),
   )

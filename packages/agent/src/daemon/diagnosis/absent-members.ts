@@ -44,11 +44,10 @@ export class AbsentMembers {
   }
 
   /**
-   * Uses a peer's report to stop tracking members that are not really missing. A peer that was
-   * already running when we saved our member list has seen what became of each member. If it
-   * reports a member as neither suspect nor failed, that member is alive, has left or was
-   * dismissed. Releases up to 0.9 report no uptime, so we assume that they have been running long
-   * enough.
+   * Uses a peer's report to stop tracking members that are not really missing. For example, a
+   * member may have left or been dismissed while this agent was down. Only a peer that has been
+   * running since we saved our member list can know that. Releases up to 0.9 report no uptime, so
+   * we assume that they have run long enough.
    */
   learnFrom({ sees, uptimeMs = Number.POSITIVE_INFINITY }: Report): void {
     if (Date.now() - uptimeMs > this.savedAt) return

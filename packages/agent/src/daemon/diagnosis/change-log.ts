@@ -3,7 +3,10 @@ import { z } from 'zod'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import type { Report } from './report.ts'
 
-/** How long changes are kept. With `maxChanges`, the log takes at most about 100 kB. */
+/**
+ * How long changes are kept. `maxChanges` also limits the log, to roughly 100 kB with typical
+ * names.
+ */
 const keptMs = 3_600_000
 const maxChanges = 1_000
 /**

@@ -37,8 +37,9 @@ const maxSilentChecks = 5
  */
 const maxAskedAtOnce = 8
 /**
- * The diagnosis that is used for metrics is cached for this long, multiplied by the number of
- * members. Each agent thus sends about ten requests a second, whatever the cluster's size.
+ * How long the diagnosis is cached for metrics, per member of the cluster. A diagnosis sends a
+ * request to each peer. So polling the metrics costs at most about ten requests a second, whatever
+ * the cluster's size.
  */
 const perMemberMs = 100
 const maxObservers = 64
@@ -61,8 +62,8 @@ export interface DiagnosisParts extends ReporterParts {
   readonly peers: Peers
   readonly overviews?: Inspector['overviews'] | undefined
   /**
-   * Whether this agent runs for one command only. It then adopts the failures that the
-   * application's processes report.
+   * Whether this is a temporary agent that runs for one command only. Such an agent has missed
+   * earlier failures, so it learns of them from the application's processes.
    */
   readonly isVisitor?: boolean
   /**
@@ -184,9 +185,9 @@ export class Diagnosis implements Disposable {
   /** Finds out whether probes fail because of their targets or because of our own network. */
   private async checkIsolation(): Promise<void> {
     const isAnswered = await this.isAnyPeerAnswering()
-    // Unanswered checks eventually make this agent unready. If its only peer is gone, it must stay
-    // ready, because no other agent could serve the clients. So we start to count only if there are
-    // at least two peers.
+    // Too many unanswered checks make this agent unready. That would be wrong in a cluster of two:
+    // if the peer has crashed, only this agent can serve the clients. So counting starts only if
+    // there are at least two peers.
     const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
     const isSilent = !isAnswered && hasPeers && this.parts.failures.hasUnansweredProbes
     this.silentChecks = isSilent ? this.silentChecks + 1 : 0
@@ -312,9 +313,9 @@ export class Diagnosis implements Disposable {
         heardMs === undefined ? undefined : { by: member.lastSeenBy ?? name, at: now - heardMs }
       this.parts.failures.adopt(member, now - sinceMs, lastSeen)
     }
-    // The application's processes also report failed members, but they never learn that an operator
-    // has dismissed one. A long-running agent that adopted their reports would list dismissed
-    // members again. So only the temporary agent of a CLI command adopts them.
+    // The application's processes also report failed members, and only a CLI command's temporary
+    // agent trusts those reports. The processes never learn that an operator has run `hearsay
+    // forget`. In a long-running agent, their reports would bring forgotten members back.
     if (this.parts.isVisitor !== true) return
     for (const { name: failed, at, sinceMs } of sees) {
       if (at === undefined) continue

@@ -59,9 +59,8 @@ export class FailureTracker implements Disposable {
    */
   private readonly heard = new Map<string, number>()
   /**
-   * The members against which this agent has raised a suspicion since the last ack to one of its
-   * direct probes. Only the next such ack clears the set. Until then, a name stays even if the
-   * member is forgotten.
+   * The members that this agent has suspected since its last successful direct probe. An ack to any
+   * direct probe clears the whole set. Until then, a name stays even if the member is forgotten.
    */
   private readonly silent = new Set<string>()
 
@@ -175,8 +174,8 @@ export class FailureTracker implements Disposable {
   }
 
   /**
-   * Whether a failed member really existed, as opposed to a forged name. With a gossip key, names
-   * cannot be forged. Without a key, some member must have seen it answer.
+   * Whether we trust that a failed member really existed. With a gossip key, outsiders cannot forge
+   * names. Without a key, we trust a name only if some member has had an answer from it.
    */
   private isReal(name: string): boolean {
     return this.options.list.keyring !== undefined || this.failures.get(name)?.seen !== undefined

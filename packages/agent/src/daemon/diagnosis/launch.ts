@@ -3,9 +3,9 @@ import { hostname } from 'node:os'
 import { z } from 'zod'
 
 /**
- * How an agent was started, so that advice can name a command that works there. `name` is the name
- * of the unit, pod or container. People copy it into commands, so it must be a plain word and never
- * an option.
+ * How an agent was started. `doctor` uses this to suggest the right command, such as `systemctl
+ * restart` or `docker restart`. `name` identifies the unit, pod or container. People run the
+ * suggested commands, so it must be a plain word and never an option.
  */
 export const launchSchema = z.object({
   by: z.enum(['systemd', 'kubernetes', 'container', 'hand']),

@@ -14,14 +14,17 @@ export interface MissingMember {
   readonly agree: number
   readonly of: number
   readonly reach: Reachability
-  /** True unless a majority of the observers that know the member has declared it failed. */
+  /**
+   * True if the member is only suspected: no majority has declared it failed. Members that never
+   * knew it do not count.
+   */
   readonly isSuspect: boolean
 }
 
 /**
  * Returns the members that most of the reporting members consider failed. A member that is only
- * suspected is normally left out, because most suspicions are refuted. It is included if neither
- * its host nor the host of another missing member answers, which suggests a network fault.
+ * suspected is normally left out, because most suspicions are refuted. The exception is a likely
+ * network fault: if the hosts of several members are silent, those members are all included.
  */
 export function missingMembers(snapshot: Snapshot): MissingMember[] {
   const missing = unheardMembers(snapshot)

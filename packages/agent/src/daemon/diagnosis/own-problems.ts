@@ -1,8 +1,9 @@
-// `doctor` must report every fault that the agent itself knows of. So every reason why the agent is
-// unready goes into the agent's report as a *problem*. So does every warning that still applies,
-// unless it is diagnosed separately or is harmless (see `recent-warnings.ts`). A new reason or
-// warning is shown without any change here. `problem-verdicts.ts` turns the problems into verdicts
-// (faults) and notices (minor findings).
+// `doctor` must report every fault that the agent itself knows of. The agent therefore lists
+// *problems* in its report: its reasons for being unready, and its current warnings. A new reason
+// or warning is shown without any change here.
+//
+// `recent-warnings.ts` leaves out the warnings that are harmless or diagnosed separately.
+// `problem-verdicts.ts` turns the problems into verdicts (faults) and notices (minor findings).
 
 import type { KeyValueStore } from '@hearsay/kv'
 import type { MemberlistWarning } from '@hearsay/memberlist'

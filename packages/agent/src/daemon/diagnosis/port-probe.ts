@@ -34,10 +34,11 @@ const maxAttempts = 64
 const keepAliveMs = 5_000
 
 /**
- * Connects to the gossip ports of members that may be gone. If a port is open but no member answers
- * there, the connection is kept. A frozen process accepts no connections, so repeated attempts
- * would fill its backlog until the port looked dead. The kernel closes the kept connection when the
- * process or its host goes away.
+ * Connects to the gossip ports of members that may be gone.
+ *
+ * A frozen process never accepts its connections. Repeated attempts would fill its listen backlog,
+ * and the port would then look dead. So if a port is open but no member answers, we keep that one
+ * connection instead of trying again. The kernel closes it when the process or its host goes away.
  */
 export class PortProbe implements Disposable {
   private readonly handshake: Handshake

@@ -1,8 +1,9 @@
 // Turns the problems that agents report about themselves into findings. A definite fault becomes a
 // verdict, which makes `doctor` exit with 1. A problem that may be intended or temporary becomes a
-// notice, unless a definite fault has the same code. A problem is left out if a verdict already
-// explains it, or if it no longer applies, for example because it is about a member that is
-// suspected or has failed.
+// notice.
+//
+// A problem is left out if a verdict already explains it, or if it no longer applies. A notice is
+// also left out if a definite fault has the same code.
 
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { namesText } from '../../output/names-text.ts'
@@ -32,9 +33,10 @@ const unreachable = [
 ]
 
 /**
- * Maps a problem's code to the codes or subjects of the verdicts (diagnosed faults) that explain
- * it. A cause is listed before its consequences. A problem that is not listed is explained by a
- * verdict with the same code.
+ * For each problem code, the diagnosed faults (verdicts) that can cause it, by their code or
+ * subject. If such a fault was found, the problem is not reported separately. The entries are
+ * evaluated in order, so list a cause before its consequences. A problem without an entry is hidden
+ * only by a verdict with the same code.
  */
 const causes: ReadonlyMap<string, readonly string[]> = new Map([
   ['address-unreachable', ['name-conflict']],
@@ -69,9 +71,8 @@ export function problemVerdicts(
 }
 
 /**
- * Whether a problem still applies. A problem that is not about another member always does. An
- * `absent-member` problem applies while this agent does not know that member. Any other problem
- * about a member applies while the reporting agent sees that member as alive.
+ * Whether a problem still applies. For example, a blocked port no longer matters once its member is
+ * suspected or has failed. And a member is no longer absent once this agent knows it.
  */
 function isCurrent(
   { members, reports }: Snapshot,

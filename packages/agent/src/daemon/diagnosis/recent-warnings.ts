@@ -5,8 +5,8 @@ import { type Problem, warningLastsMs } from './report.ts'
 type Code = WarningCode | `kv-${KvWarning['code'] | 'wire'}` | 'data-copy'
 
 /**
- * The warning codes that are left out of the agent's own problems. `doctor` shows all other
- * warnings.
+ * The warning codes that are left out of the agent's own problems. Any other warning can appear in
+ * `doctor`.
  */
 const unreported: ReadonlySet<string> = new Set<Code>([
   // These warnings are diagnosed separately.

@@ -3,8 +3,8 @@ import { memberSchema } from '../../contract/schemas.ts'
 import { launchSchema } from './launch.ts'
 
 /**
- * In a cluster with more members than this, reports omit the round-trip times, because the
- * dashboard's table cannot show that many.
+ * In a cluster with more members than this, reports omit the round-trip times. `GET /v1/view` would
+ * otherwise list one for every pair of members.
  */
 export const maxRoundTrips = 64
 /**
@@ -18,8 +18,8 @@ export const maxProblems = 64
 export const maxProblemText = 1_024
 
 /**
- * How long after a warning we assume that its cause persists. memberlist repeats a warning at most
- * every 30 s.
+ * How long after a warning we assume that its cause persists. memberlist waits at least 30 s before
+ * it repeats a warning.
  */
 export const warningLastsMs = 75_000
 
@@ -50,10 +50,11 @@ const problemSchema = z.object({
 export type Problem = z.infer<typeof problemSchema>
 
 /**
- * One member's report on itself and the other members. Most times are sent as ages, because clocks
- * may differ. The report comes from the network, so every list has a maximum length. The field
- * names must stay as they are, because earlier releases use them. An application's process fills in
- * only some fields.
+ * What one member reports about itself and the other members, for diagnosis. An application's
+ * process fills in only some fields.
+ *
+ * Do not rename the fields, because earlier releases use them. Most times are sent as ages, because
+ * clocks may differ. The lists have maximum lengths, because the report comes from the network.
  */
 export const reportSchema = z.object({
   now: z.number(),

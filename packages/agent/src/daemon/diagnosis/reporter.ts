@@ -126,9 +126,9 @@ export class Reporter implements Disposable {
       copyOf: this.parts.copyOf?.(),
       namesakes: this.nameConflicts.report(),
       strangers: this.keyMismatches.report(({ host, lastAt, ports }) => {
-        // A TCP connection has a random source port, so the recorded ports may not identify the
-        // member. We therefore also match any member that has joined from that host since the
-        // warning.
+        // Find out when the host that caused this key or label warning last answered a probe. The
+        // warning's source port may not identify the member, because TCP source ports are random.
+        // So also match the host's members that have joined or changed state since the warning.
         const there = others.filter(
           (other) => other.host === host && (ports.includes(other.port) || other.since > lastAt),
         )

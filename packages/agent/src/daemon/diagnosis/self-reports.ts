@@ -127,8 +127,9 @@ function withoutUdp(snapshot: Snapshot): VerdictJson[] {
     tcpOnly.map(({ name, sinceMs }) => ({ pair: [observer, name], name, sinceMs })),
   )
   const all = [...new Set(reported.map(({ name }) => name))].sort()
-  // A member whose UDP is blocked gets no acks over UDP, so it reports all other members as
-  // TCP-only too. So if exactly one member is involved in every report, blame only that member.
+  // If UDP is blocked at member A, the others report A as TCP-only. But A gets no acks over UDP
+  // either, and reports all of them. So if exactly one member is involved in every report, blame
+  // only that member.
   const inAll = all.filter((name) => reported.every(({ pair }) => pair.includes(name)))
   const members = inAll.length === 1 ? inAll : all
   const [first] = members

@@ -56,8 +56,8 @@ export interface Snapshot {
   /** The locks, singletons, objects and jobs of the application that may be in trouble. */
   readonly work?: Overview | undefined
   /**
-   * How far the clock of each reporting member is ahead of this agent's, and the error of that
-   * measurement.
+   * How far each reporting member's clock is ahead of this agent's, and the error of that
+   * measurement. Temporary agents of CLI commands are left out.
    */
   readonly clocks: ReadonlyMap<string, { readonly aheadMs: number; readonly errorMs: number }>
 }

@@ -3,9 +3,9 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
 /**
- * In a large cluster, a `udp-blocked` warning stays valid for this long multiplied by the number of
- * members. The warning recurs only when the member is probed again. Probing all members takes about
- * a second each, so this allows for two rounds.
+ * How long a `udp-blocked` warning stays valid in a large cluster, per member. The warning recurs
+ * only when we probe that member again. We probe about one member a second, so this allows for two
+ * full rounds.
  */
 const perMemberMs = 2_000
 const maxReported = 64

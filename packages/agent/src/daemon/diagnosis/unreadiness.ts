@@ -3,7 +3,8 @@ import type { Readiness } from '../lifecycle/readiness.ts'
 import type { Problem } from './report.ts'
 
 /**
- * Every start and every stop passes through these states, so they never count as a definite fault.
+ * Reasons for being unready that never count as a definite fault, because they are normal while an
+ * agent starts or stops.
  */
 const passingCodes: ReadonlySet<string> = new Set(['joining', 'leaving'])
 /**

@@ -32,10 +32,9 @@ const maxKnownMembers = 256
  * The directory in which an agent persists its gossip keys, the members to rejoin, and the
  * key/value store.
  *
- * Only one process may use it at a time. `open` takes a kernel lock, but earlier releases do not
- * check that lock, so the owner also writes its process id to `agent.pid`. Where the system
- * provides it, that file includes the process's start time, because after a crash another program
- * may get the same id.
+ * Only one process may use it at a time, so `open` takes a kernel lock. Earlier releases ignore
+ * that lock, so the owner also writes its process id to `agent.pid`. After a crash, another program
+ * may get the same id. On Linux, the file therefore holds the process's start time too.
  */
 export class DataDirectory {
   readonly keyringPath: string

@@ -58,10 +58,12 @@ export class EventLog {
   }
 
   /**
-   * Returns the events after the one with this id. An invalid id or an id from before a restart
-   * returns all events, and an undefined id returns none. `missed` is true if some of the requested
-   * events have already been dropped. `position` is a valid id for the point at which the returned
-   * events begin.
+   * Returns the events that follow this id, for a client that resumes its stream. Without an id, it
+   * returns no events. For an invalid id or one from before a restart, it returns all stored
+   * events.
+   *
+   * `missed` is true if some of the requested events have already been dropped. `position` is the
+   * id to resume from if the client disconnects before it receives any event.
    */
   after(id: string | undefined): {
     readonly position: string

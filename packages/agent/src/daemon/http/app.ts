@@ -153,8 +153,8 @@ export class App {
       write(outgoing, reply, more, claim)
       return
     }
-    // There is not enough memory for this response. Drop it, and run the handler again once there
-    // is, so that a waiting request holds no memory.
+    // There is not enough memory for this response. Discard it, so that the waiting request holds
+    // no memory. The handler runs again when memory becomes available.
     this.room
       .wait(length, cutOff, exchange.gone)
       .then((later) => {

@@ -64,7 +64,10 @@ function digest(text: string): Buffer {
   return hash('sha256', text, 'buffer')
 }
 
-/** Host names that cannot be registered in the public DNS, such as `node-1` and `node-1.local`. */
+/**
+ * Host names that are safe from DNS rebinding, because nobody can register them in the public DNS.
+ * Examples are `node-1` and `node-1.local`.
+ */
 const ownName = /^[a-z0-9_-]+$|^[a-z0-9_.-]+\.(localhost|local|internal|home\.arpa)$/
 
 function checkHost(given: string): void {
@@ -111,7 +114,10 @@ function unauthorized(authorization: string): HttpProblem {
   return new HttpProblem('ERR_UNAUTHORIZED', detail, { headers })
 }
 
-/** The preflight response. It allows the methods and headers that the API's clients need. */
+/**
+ * The headers of a preflight response. They allow the methods and request headers that the API's
+ * clients need.
+ */
 const allowed = {
   'access-control-allow-methods': 'GET, HEAD, PUT, POST, DELETE',
   'access-control-allow-headers':
