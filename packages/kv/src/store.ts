@@ -137,8 +137,8 @@ export type Change =
       readonly type: 'delete' | 'expire'
       readonly key: string
       /**
-       * The version of the delete, or of the write that expired. If the store itself removed a
-       * value, because it undid or dropped the write, this is the version of that write.
+       * The version of the delete, or of the write that expired. The store can also remove a value
+       * by undoing or dropping its write. This is then the version of the removed value.
        */
       readonly version: string
       readonly origin: string
@@ -218,8 +218,8 @@ export const refusalReasons = [
   /** Too much data is waiting to be stored or sent. The store fetches the entry again later. */
   'overload',
   /**
-   * The key was deleted so long ago that its tombstone is gone. The store reports that to the
-   * sender.
+   * The entry's key was deleted so long ago that its tombstone is gone. The store tells the sender
+   * about the deletion.
    */
   'deleted',
   /** @deprecated This reason is no longer used, so its count is always 0. */
@@ -234,7 +234,7 @@ export interface KvStats extends DeprecatedStats {
   readonly keys: number
   /** Gauge: bytes that count against `maxBytes`, including overhead. */
   readonly bytes: number
-  /** The limit for `bytes`. */
+  /** Gauge: the limit for `bytes`. */
   readonly maxBytes: number
   /** Gauge: deleted or expired keys that are still remembered. */
   readonly tombstones: number
@@ -280,8 +280,8 @@ export interface KvStats extends DeprecatedStats {
   /** Keys that this member dropped because the other members had deleted them long ago. */
   readonly dropped: number
   /**
-   * Keys that this member wrote again, because another member had received them and no longer had
-   * them, and nothing showed that they had been deleted.
+   * Keys that this member wrote again to restore them on another member. That member had lost the
+   * keys, and there was no evidence that anyone had deleted them.
    */
   readonly rewritten: number
   /**
@@ -324,10 +324,12 @@ export interface KvEventMap {
    */
   change: Exclude<Change, { readonly type: 'reset' }>
   /**
-   * This member dropped these entries, because `member` reports that they were deleted so long ago
-   * that their tombstones are gone. That takes `tombstoneLifeMs`, or less in a full store. The
-   * listener runs before the drop is stored, so it can keep a copy. Unlike with other events, an
-   * error that the listener throws becomes an uncaught exception.
+   * This member dropped these entries, because `member` reports that they were deleted long ago and
+   * that their tombstones are gone. A tombstone lasts for `tombstoneLifeMs`, or less in a full
+   * store.
+   *
+   * The listener runs before the drop is stored, so it can keep a copy. If it throws, the error
+   * becomes an uncaught exception. That does not happen with other events.
    */
   dropped: { readonly member: string; readonly entries: readonly Entry[] }
   /** The store became full, or has room again. */

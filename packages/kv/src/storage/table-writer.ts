@@ -5,7 +5,10 @@ import { ByteWriter } from '@hearsay/memberlist/wire'
 import type { StoredPair } from './database.ts'
 import { checksum, FOOTER_BYTES, MAGIC } from './tables.ts'
 
-/** The end of a block's content: the offset 0, the number of offsets, and the flag for no compression. */
+/**
+ * The bytes between a block's entries and its checksum. LevelDB expects a list of offsets there, so
+ * we write a single offset (0) and the count (1). The last byte means "not compressed".
+ */
 const BLOCK_END = Buffer.from([0, 0, 0, 0, 1, 0, 0, 0, 0])
 /**
  * A rewritten table has a single data block, and this is that block's key in the table's index. It
@@ -49,7 +52,9 @@ export async function replaceTable(
   }
 }
 
-/** Returns the bytes of the table from the position `start` to `length`. */
+/**
+ * Encodes a table that ends exactly at `length`. Returns its bytes and their offset in the file.
+ */
 function encodeTable(
   pairs: readonly StoredPair[],
   length: number,
@@ -58,7 +63,7 @@ function encodeTable(
   const mostBytes = data.length + 4 + INDEX_BYTES + FOOTER_BYTES
   const start = Math.max(0, length - mostBytes)
   const writer = new ByteWriter(mostBytes)
-  /** Appends a block, and returns its position and size as the index and the footer encode them. */
+  /** Appends a block and its checksum. Returns the block's encoded position and size. */
   const add = (content: Uint8Array): Buffer => {
     const place = new ByteWriter().uint(start + writer.length).uint(content.length - 1)
     const sum = Buffer.alloc(4)

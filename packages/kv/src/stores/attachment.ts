@@ -13,10 +13,10 @@ const BYTES = 1
 const EMPTY_REPLY = { form: BYTES, data: new Uint8Array() }
 
 /**
- * Connects a replica to a memberlist. Each message of the replica is sent as a request over the
- * member's links. The empty reply confirms receipt, so that we never send faster than the peer can
+ * Connects a replica to a memberlist. The replica's messages travel as requests over `MemberLinks`.
+ * The peer confirms each request with an empty reply, so that we never send faster than it can
  * read.
- * @param given the links to use. If undefined, the replica opens its own
+ * @param given the links to use. If undefined, this function opens new links
  * @returns a function that disconnects the replica
  * @throws MemberlistError with the same codes as `MemberLinks.open`
  */

@@ -31,8 +31,9 @@ export interface EntryPage {
 
 /**
  * Deletes a key that this member does not have, in case a write of that key is still in transit.
- * Unlike `store.delete`, these calls cannot fill the store with tombstones: beyond a share of the
- * free room, they are ignored with a warning.
+ * Each such delete leaves a tombstone, so many of them could fill the store. The native store
+ * therefore limits their space, and ignores further calls with a warning. In the Go example's
+ * store, the call does nothing.
  */
 export async function deleteAbsent(
   store: KeyValueStore,

@@ -25,9 +25,9 @@ interface Store {
 }
 
 /**
- * Hands a store's writes over to the other members before its member leaves or the store is closed,
- * whichever comes first, and warns about unsent writes. This cannot wait until after the leave,
- * because the other members ignore a member that has left.
+ * Sends a store's writes to the other members before its member leaves or the store closes. Warns
+ * if some writes may not have arrived. Sending after the leave would be too late, because the other
+ * members ignore a member that has left.
  */
 export class Departure {
   private readonly list: Memberlist
@@ -99,9 +99,8 @@ export class Departure {
   }
 
   /**
-   * Sends our writes to all peers once, and returns the members that may still lack some and that
-   * we should warn about. It waits for all peers, because the first peer that receives everything
-   * may be leaving too.
+   * Sends our writes to all peers once, and returns the peers to warn about. It does not stop at
+   * the first successful transfer, because that peer may be leaving too.
    */
   private async handOver(timedOut: Promise<void>): Promise<readonly string[]> {
     const { list, sender } = this
@@ -113,8 +112,8 @@ export class Departure {
     await Promise.race([Promise.all(transfers), timedOut])
     const present = new Set(sender.peers())
     if (sender.isRelayed && [...holders].some((name) => present.has(name))) return []
-    // Do not warn about a peer that has left on purpose. If all members are shut down, the map is
-    // expected to go away with them.
+    // Do not warn about a peer that has left on purpose. When the whole cluster shuts down, nobody
+    // expects the remaining writes to be delivered.
     const counts = (name: string): boolean =>
       present.has(name) || list.member(name)?.state === 'failed'
     return asked.filter((name) => !holders.has(name) && counts(name))

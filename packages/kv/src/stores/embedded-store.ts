@@ -43,9 +43,9 @@ export type EmbeddedStats = Pick<
 >
 
 /**
- * The in-memory store behind the toolkit's maps. Its host provides membership and transport, and
- * validates the input. It replicates with native stores, but saves the cost of listing, version
- * strings and a change log.
+ * The in-memory store behind the toolkit's maps. It uses the same protocol as `NativeStore`. It is
+ * cheaper, because it has no key listing, version strings or change log. The code that embeds it
+ * (the host) must provide membership and transport, and validate the input.
  */
 export class EmbeddedStore {
   readonly barrier: WriteBarrier
@@ -55,8 +55,8 @@ export class EmbeddedStore {
   private readonly warnings: StoreWarnings
   private sendOneWay: SendOneWay = () => undefined
   /**
-   * The sequence number of the last local write at the time of the last flush to all members. Every
-   * peer in `Peers.pushTargets` has been sent the writes up to that number.
+   * Lets `flush` return early if nothing is new. Our writes up to this sequence number have already
+   * been sent to every peer in `Peers.pushTargets`.
    */
   private sentMark = 0
 
@@ -90,8 +90,8 @@ export class EmbeddedStore {
   }
 
   /**
-   * Returns the memory that the entries use, with `entryBytes` added for the host's own overhead
-   * per entry. Entries with a separate budget (`MemoryLimit.reserve`) are left out.
+   * Returns the memory that the entries use. The caller passes its own overhead per entry as
+   * `entryBytes`. Entries with a separate budget (`MemoryLimit.reserve`) are left out.
    */
   bytesWith(entryBytes: number): number {
     const { bytes, entries, reserved } = this.driver.replica.state
@@ -150,9 +150,9 @@ export class EmbeddedStore {
   }
 
   /**
-   * Whether there is room for the tombstone that an operator's delete of this key would leave.
-   * Deletes of keys that this member does not have may use only a share of the room. Warns if there
-   * is no room.
+   * Whether to allow an operator's delete of this key. Deleting a key that we do not have still
+   * leaves a tombstone, and the space for such tombstones is limited. If it is used up, this warns
+   * and returns false.
    */
   admitsDelete(key: string): boolean {
     return this.driver.replica.admitsDelete(key)

@@ -121,7 +121,10 @@ export function hasCopiedPeers(store: KeyValueStore): boolean {
 /** Whether we have caught up with this peer at least once, even if it has written more since. */
 const isCopied = (peer: ReplicaPeer): boolean => peer.isCaughtUpWith || peer.wasCaughtUpWith
 
-/** Sets the listener for a member that goes away while it may have keys that this store lacks. */
+/**
+ * Sets a callback for possibly lost keys. It is called when a member goes away before this store
+ * has finished copying from it.
+ */
 export function onSourceLost(store: KeyValueStore, listener: (member: string) => void): void {
   if (store instanceof NativeStore) store.onSourceLost = listener
 }
@@ -141,8 +144,8 @@ export class NativeStore extends BaseStore implements KvStore {
   private readonly ackWaiters: AckWaiters
   private unreadable: UnreadableMembers | undefined
   /**
-   * The last member that went away while we were copying its keys. It is ignored once `hasCopied`
-   * is set.
+   * The last member that went away while we were copying its keys. `ready` keeps waiting for this
+   * member until we have completed a copy from some peer (`hasCopied`).
    */
   private lostSource: string | undefined
   private hasCopied = false
@@ -152,7 +155,7 @@ export class NativeStore extends BaseStore implements KvStore {
     calls.guard('KvStore', NativeStore.prototype, (store) => store.listeners.mistakes)
   }
 
-  /** @param instanceId a random id of this process, which is part of every watcher's cursor */
+  /** @param instanceId a random id of this store, which is part of every watcher's cursor */
   constructor(driver: ReplicaDriver, instanceId: string) {
     super(new Listeners(instanceId), driver.saver)
     this.driver = driver

@@ -4,9 +4,9 @@ import { format1Sender } from '../wire/format-1.ts'
 const MAX_SENDERS = 4_096
 
 /**
- * Detects members that replicate a map with the protocol of hearsay's first release. Their metadata
- * looks like a Go program's, but they send a greeting to every member that joins, so this class
- * only has to listen for greetings.
+ * Detects members that run hearsay's first release, whose replication protocol we cannot read.
+ * Their metadata does not distinguish them from Go programs. But they send a greeting in their old
+ * format to every member that joins, and this class listens for such messages.
  */
 export class UnreadableMembers {
   private readonly list: Memberlist

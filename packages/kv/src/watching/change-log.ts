@@ -30,8 +30,8 @@ export interface LazyPut {
 export class ChangeLog {
   readonly subscriptions = new Subscriptions()
   /**
-   * The id of this process, which is part of each cursor. Cursors from other processes are not
-   * valid here.
+   * The id of this store instance, which is part of each cursor. A cursor from another store, or
+   * from before a restart, is not valid here.
    */
   private readonly instanceId: string
   /** The changes, in a ring buffer that is indexed by `slotOf`. */

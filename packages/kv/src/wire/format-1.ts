@@ -27,8 +27,8 @@ const currentFlags = new Map([
 
 /**
  * Decodes a record of format 1, or returns undefined. Both formats begin with the same version
- * byte, but they cannot be confused: a delete is the same in both, and any other flags announce
- * fields that the other format's record does not have.
+ * byte, but a record cannot be misread. A delete is encoded identically in both. Any other record
+ * fails to decode in the wrong format, because its flags stand for different fields there.
  */
 export function decodeFormat1Record(bytes: Uint8Array): Write | undefined {
   const reader = new ByteReader(bytes)

@@ -9,8 +9,9 @@ import { originId } from './write.ts'
  *
  *     ranges   count uint | count x ( gap uint | length uint )
  *
- * `gap` is the distance from the end of the previous range, or from 0. Only the first gap may be 1.
- * `length` is the number of values in the range, minus one.
+ * `gap` is the distance from the end of the previous range, or from 0 for the first range. Ranges
+ * must not touch, so every gap after the first is at least 2. `length` is the number of values in
+ * the range, minus one. For example, 1-3 and 7 are encoded as 2 | 1 2 | 4 0.
  */
 export const ranges = (most: number): Field<NumberRanges> => ({
   write: (writer, { count, all }) => {

@@ -27,9 +27,9 @@ export const WANTS_EVIDENCE = 2 ** 41
 const numbers = list(uint())
 
 /**
- * The fields by which a requester decides whether it can rely on the responder's history of
- * received writes. `originId` changes if the responder restarts. `discardedUntil` is the time up to
- * which it has expired keys, and shows whether its clock is ahead.
+ * During a comparison, these fields tell the requester whether it can trust the responder's
+ * answers. `originId` changes if the responder restarts. The responder has expired keys up to the
+ * time `discardedUntil`, so a time in the future shows that its clock is ahead.
  */
 const responder = { originId, discardedUntil: uint() }
 export type Responder = { readonly originId: string; readonly discardedUntil: number }
@@ -37,8 +37,8 @@ export type Responder = { readonly originId: string; readonly discardedUntil: nu
 /** The fields of each type of message, in their order on the wire. */
 const bodies = {
   /**
-   * Checksums of the sender's entries and of its history of received writes, and the time of its
-   * clock.
+   * Summarizes the sender's state. `sum` is a checksum of its entries, and `historySum` is a
+   * checksum of the record of writes that it has received. `clockMs` is its current time.
    */
   status: record({
     sum: uint(),
@@ -76,8 +76,8 @@ const bodies = {
     ),
     history,
     /**
-     * A responder with a small store also sends its `writes` for the hash tree groups that are
-     * empty at the requester.
+     * If the responder's store is small, it saves a new member a round trip. For each hash tree
+     * group in which the requester has nothing, it includes its `writes` right away.
      */
     evidence: optional(record({ ...responder, writes })),
   }),

@@ -45,8 +45,8 @@ export class OriginTable {
 type Origins = Pick<OriginTable, 'write' | 'decode'>
 
 /**
- * Encodes the origin of a stored record, in the same way as the only origin of a message. Most
- * records have the same origin as the previous record, so the last origin is cached.
+ * Encodes and decodes the origin (the writing process) of a stored record, in the format of
+ * `OriginTable`. Consecutive records usually have the same origin, so the last one is cached.
  */
 class RecordOrigins implements Origins {
   private last: { readonly origin: Origin; readonly bytes: Uint8Array } | undefined
