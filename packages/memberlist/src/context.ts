@@ -6,10 +6,12 @@ import { AsyncResource } from 'node:async_hooks'
 const STORES = ['kResourceStore', 'kAsyncLocalStorageContext', 'context_frame']
 
 /**
- * An async context without `AsyncLocalStorage` stores. A framework may load this module during a
- * route's first request, and the resource then inherits that request's stores. Node has no call
- * that exits every `AsyncLocalStorage`, so we remove the stores from the resource. Bun and Deno
- * hide the stores, so there the resource keeps the context in which this module was loaded.
+ * An async context without `AsyncLocalStorage` stores.
+ *
+ * A new `AsyncResource` inherits the current stores. These can belong to a request, because a
+ * framework may load this module while it handles one. Node has no call that exits every
+ * `AsyncLocalStorage`, so we clear the stores by hand. Bun and Deno hide the stores, so on those
+ * runtimes the inherited stores remain.
  */
 const empty = new AsyncResource('hearsay')
 const symbols = Object.getOwnPropertySymbols(empty)
@@ -18,9 +20,9 @@ for (const key of symbols) {
 }
 
 /**
- * Whether all tasks can share one async resource. On Node, `enterWith` may write to the running
- * resource, so each task needs its own. A resource without symbols cannot be written to, and
- * sharing it saves microseconds per task on Deno.
+ * Whether all tasks can run in the same `AsyncResource`, which saves microseconds per task on Deno.
+ * Node keeps the stores in symbol properties of the resource, and `enterWith` may overwrite them.
+ * One task's store would then leak into the next. So we share only if the resource has no symbols.
  */
 const canBeShared = symbols.length === 0
 

@@ -1,4 +1,7 @@
-/** Maps the option names that Go, other libraries and our other packages use to our own names. */
+/**
+ * Lets a warning suggest the right name. Each entry pairs one of our names with the names that
+ * users may know from Go, other libraries or our other packages.
+ */
 const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
   ['secretKey', /^(keys?|secret|encrypt.*)$/],
   ['bind', /^(host|port|addr|address)$/],

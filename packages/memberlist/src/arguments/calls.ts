@@ -142,7 +142,8 @@ export class Calls {
       )
       return mistakes.length === 0 ? undefined : `${name}: ${mistakes.join(' ')}`
     } catch {
-      // Reading a proxy's properties may throw. That must not break a call that never reads them.
+      // If an argument is a proxy, inspecting it may throw. The call itself might still work, so
+      // skip the check.
       return undefined
     }
   }

@@ -100,7 +100,7 @@ function mistakesOfFields(shape: Structure, given: object, prefix: string): stri
 }
 
 const GO_HOOK = /^(getBroadcasts|notify(Msg|Join|Leave|Update|Conflict|Merge|Alive|PingComplete))$/i
-/** The delegate hooks that Serf uses itself, and that its users therefore cannot set. */
+/** The delegate hooks that users of Serf cannot set, because Serf does their work itself. */
 const RESERVED_HOOK = /^(localState|mergeRemoteState|ackPayload|pingComplete|nodeMeta)$/
 
 /**
@@ -111,8 +111,8 @@ function isMeantForUs(shape: Structure, given: object, name: string, meant = '')
   const isMisspelt = isRespelling(name, meant) || isSureTypo(name, meant, !isPlain(given))
   if (isMisspelt && !name.startsWith('_')) return true
   if (GO_HOOK.test(name) || RESERVED_HOOK.test(name)) return true
-  // A class instance or delegate may have properties of its own. Report only a misnamed `secretKey`
-  // or `storage` there, because ignoring those does serious harm.
+  // Unknown properties are normal on a class instance or a delegate. So report one only if it looks
+  // like `secretKey` or `storage`, since ignoring those options does serious harm.
   if (hasOtherUses(shape, given)) return meant === 'secretKey' || meant === 'storage'
   return shape.hasMethods !== true || (isPlain(given) && meant !== '')
 }

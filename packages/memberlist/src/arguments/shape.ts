@@ -40,8 +40,8 @@ export const bitOf = (given: unknown): number =>
   given === undefined ? 1 : typeof given === 'string' ? 2 : 4
 
 /**
- * Returns a mask of the `bitOf` bits for which every value with that bit matches the shape. Such
- * values need no further test.
+ * Returns a bit mask of the kinds of value (see `bitOf`) that the shape always accepts. For
+ * example, `string|undefined` gives 3. A value whose bit is in the mask needs no further test.
  */
 export function bitsOf(shape: Shape): number {
   const test = testOf(shape)

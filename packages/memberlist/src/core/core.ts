@@ -81,8 +81,8 @@ export class Core {
   /** The connections for crash detection, or undefined if that is turned off in both directions. */
   readonly watchStreams: WatchStreams | undefined
   /**
-   * How many members we are following up on because they were declared dead before they had the
-   * usual time to refute (`ProvisionalVerdict`). At most `limits.provisionalVerdicts`.
+   * The number of running `ProvisionalVerdict` tasks, at most `limits.provisionalVerdicts`. Each
+   * task gives a member that was declared dead early a chance to refute.
    */
   provisionalVerdicts = 0
   readonly members: Members
@@ -96,8 +96,8 @@ export class Core {
   readonly membership: TransmitLimitedQueue
   readonly userMessages: TransmitLimitedQueue
   /**
-   * The bytes of packet space credited so far to a user message that is longer than one packet's
-   * share for user messages. See `keptForUser` in `sender.ts`.
+   * Each packet reserves a share of its space for user messages. If a message is too long for that
+   * share, we save up the shares of several packets here. See `keptForUser` in `sender.ts`.
    */
   savedUserBytes = 0
   /** The running suspicions, by the member's slot in the table. A member has at most one. */
@@ -114,8 +114,8 @@ export class Core {
   readonly writer = new Writer(512)
   private readonly messages = new Slab()
   /**
-   * Our own name as a `Span`, which is the type in which an accuser's name is passed to the
-   * handlers of suspect and dead messages.
+   * Our own name as a `Span`. We pass it as the accuser when we suspect a member or declare it
+   * dead.
    */
   readonly selfSpan = new Span()
   self = -1

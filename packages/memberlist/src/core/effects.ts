@@ -52,9 +52,9 @@ export type StreamRequest =
    */
   | { readonly kind: 'reconnect'; readonly to: Address; readonly message: Uint8Array }
   /**
-   * Joins these addresses again, with a fresh DNS lookup. Unless `isAlone`, addresses of live
-   * members are skipped. Call `Engine.joinTried` when the attempt has ended, or is only waiting for
-   * addresses that do not respond.
+   * Asks the driver to join these addresses again, with a fresh DNS lookup. Unless `isAlone` is
+   * set, the driver skips the addresses of live members. It must call `Engine.joinTried` when the
+   * attempt ends, or earlier if the attempt stalls.
    */
   | { readonly kind: 'rejoin'; readonly addresses: readonly string[]; readonly isAlone: boolean }
 
@@ -68,7 +68,9 @@ export type Timer =
   | { readonly kind: 'probe-again' }
   | { readonly kind: TaskTimer; readonly task: Task }
   | { readonly kind: 'own-name' }
-  /** Checks the suspicion that is running for this member's slot when the timer fires. */
+  /**
+   * Checks whether the member in this slot has been suspected for long enough to be declared dead.
+   */
   | { readonly kind: 'suspicion'; readonly slot: number; readonly dueAt: number }
   | { readonly kind: 'gossip' }
   | { readonly kind: 'sync'; readonly dueAt: number }

@@ -37,10 +37,10 @@ import { accuseAgain, suspicionTimedOut } from './verdicts/suspect.ts'
  *   push/pulls     ─┤   Members, queues, suspicions           └─▶ emit, rejected
  *   user's calls   ─┘
  *
- * The engine does no I/O. Each call is synchronous and gets the time as `now`, in monotonic
- * milliseconds. The engine requests packets, timers and events from its driver through `Effects`.
- * No input from a peer makes it throw. As in Go, a packet is a UDP datagram, and a stream is a TCP
- * connection.
+ * The engine does no I/O and reads no clock. Its calls are synchronous, and the caller passes the
+ * time as `now`, in monotonic milliseconds. The engine requests packets, timers and events from its
+ * driver through `Effects`. No input from a peer makes it throw. As in Go, a packet is a UDP
+ * datagram, and a stream is a TCP connection.
  */
 export class Engine {
   private readonly core: Core
@@ -96,7 +96,7 @@ export class Engine {
     membership.clear()
   }
 
-  /** A cheaper form of `preload`, which copies the table of another engine that lists us. */
+  /** A cheaper form of `preload` that copies another engine's table. That table must include us. */
   preloadFrom(now: number, other: Engine): void {
     const { core } = this
     core.now = now
@@ -142,8 +142,9 @@ export class Engine {
     core.counters.pauses++
     this.prober.abandon()
     for (const suspicion of core.suspicions.values()) {
-      // Give each suspicion back the time of the pause. Its start never moves past `now`, since a
-      // suspicion that arrived just now has lost no time.
+      // Extend each suspicion by the pause, since we could not receive a refutation during it. A
+      // suspicion that began after the pause needs no extension, so never move the start past
+      // `now`.
       suspicion.startedAt = Math.min(now, suspicion.startedAt + pausedMs)
       core.members.touch(suspicion.slot)
     }
@@ -335,8 +336,6 @@ export class Engine {
     declareDead(core, core.self, incarnation, core.selfSpan, OURSELVES, { finished })
     this.gossip.arm()
   }
-
-  // The methods below only read the state.
 
   get self(): KnownMember {
     return this.core.known(this.core.self)

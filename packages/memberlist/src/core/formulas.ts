@@ -32,10 +32,10 @@ export function suspicionTimeoutMs(
 }
 
 /**
- * How many confirmations bring a suspicion's timeout down to its minimum. The number is
- * `multiplier` minus 2, raised to `least` if enough members can confirm. The accuser and the
- * suspect cannot confirm. If too few other members exist, no confirmation is expected. Go's
- * `suspectNode` uses the same rule with a `least` of 0.
+ * How many confirmations bring a suspicion's timeout down to its minimum. Every member except the
+ * accuser and the suspect can confirm. If the cluster is too small to provide the confirmations,
+ * the result is 0. With a `least` of 0, this is the rule of Go's `suspectNode`.
+ * @param least the minimum result, as far as the cluster has enough members to confirm
  */
 export function expectedConfirmations(multiplier: number, members: number, least: number): number {
   const others = Math.max(0, members - 2)
@@ -74,14 +74,14 @@ export function pushPullIntervalMs(intervalMs: number, members: number): number 
 const HONEST_INCARNATION = 2 ** 31
 
 /**
- * The highest incarnation that we accept over TCP in a message about a new member. In a message
- * about ourselves we accept `maxIncarnationJump` more. An incarnation that a member reports for
- * itself over TCP has no limit.
+ * The highest incarnation that we accept for a new member if the message came over TCP. For
+ * ourselves, we accept `maxIncarnationJump` more. There is no limit when a member reports its own
+ * incarnation over TCP.
  *
- * The limit is higher than for UDP, because the source of a TCP connection cannot be forged.
- * Without that allowance, an honest member could be locked out: a forged accusation at the limit of
- * `isPlausibleIncarnation` makes the member refute with an incarnation just above that limit, which
- * members that missed the accusation would reject.
+ * The limit is higher than for UDP, so that an attacker cannot lock out an honest member. Suppose
+ * that a forged accusation uses the highest plausible incarnation. The member refutes it with the
+ * next one. Peers that missed the accusation reject that incarnation over UDP, but can still learn
+ * it over TCP, where the source cannot be forged.
  */
 export const MAX_STREAM_INCARNATION = 3 * 2 ** 30
 
@@ -116,7 +116,7 @@ export function isHearsayIncarnation(incarnation: number): boolean {
   return incarnation >= 100_000_000
 }
 
-/** If a timer fires later than this, the sockets are read before the timer is handled. */
+/** If a timer is overdue by more than this, the driver reads the sockets before handling it. */
 const DRAIN_AFTER_MS = 50
 
 /**

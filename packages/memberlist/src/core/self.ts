@@ -79,9 +79,9 @@ export function raiseIncarnation(
  */
 export function refute(core: Core, accused: number, source: Source): void {
   const own = core.members.incarnation(core.self)
-  // Over TCP, we accept a slightly higher incarnation about ourselves than about a new member. An
-  // earlier instance of this member may have been accused at `MAX_STREAM_INCARNATION`, and its
-  // refutation then raised the incarnation above that limit.
+  // An earlier instance of this member may have been accused at `MAX_STREAM_INCARNATION`. Its
+  // refutation then went above that limit, and we must be able to outbid it. So over TCP we accept
+  // a somewhat higher incarnation about ourselves.
   const highest = MAX_STREAM_INCARNATION + core.settings.maxIncarnationJump
   const plausible = isPlausible(core, accused, own) || (isProven(source) && accused <= highest)
   if (!plausible) core.reject('incarnation-jump', source)

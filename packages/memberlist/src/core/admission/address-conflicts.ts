@@ -52,7 +52,7 @@ export class AddressConflicts {
 
 class AddressConflict {
   private readonly core: Core
-  /** The member's record with the address that is in our table. */
+  /** The member as our table lists it, at the known address. */
   private readonly holder: NodeRecord
   /** The record with the same name and the new address. */
   readonly claimant: NodeRecord

@@ -4,8 +4,8 @@
  */
 const FIRST = 16
 /**
- * Each successful liveness check (a ping) grants a new budget of members that we admit unchecked.
- * The new budget is this many times the previous grant.
+ * Each successful liveness check (a ping) refills the budget for admitting members unchecked. Each
+ * refill is this many times larger than the previous one: 16, 128, 1,024 and so on.
  */
 const GROWTH = 8
 const LASTS_MS = 30_000

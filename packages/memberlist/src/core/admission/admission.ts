@@ -24,9 +24,9 @@ class CandidateQueue {
 }
 
 /**
- * How many recently started members we ping at a time to check that they exist. They serve as a
- * sample of all that wait for admission. For a while after such a check has failed, we ping up to
- * `limits.candidatesPinged` at a time instead.
+ * How many recently started members we ping at a time. We normally check only a small sample,
+ * because each ack lets us admit many others unchecked. After a check has failed, the limit is
+ * `limits.candidatesPinged` for a while.
  */
 const SAMPLES = 2
 const HOSTS_LAST_MS = 30_000
@@ -43,8 +43,9 @@ const HOSTS_LAST_MS = 30_000
  * - Any other member is admitted once it has answered a ping, even if the ack comes late.
  *
  * A member's first incarnation is its start time, so the incarnation shows whether it started
- * recently. This also rules out a replay about a member that we have forgotten, which must have
- * started long ago. Go members start with incarnation 1, so they never count as recently started.
+ * recently. By the time we forget a member, its start is no longer recent. So a replayed message
+ * cannot bring it back without a ping. Go members start with incarnation 1, so they never count as
+ * recently started.
  *
  * Each queue holds at most `limits.candidates` waiting candidates, and drops the oldest. If a
  * dropped member exists, gossip or the next push/pull announces it again.
@@ -53,8 +54,8 @@ export class Admission {
   private readonly core: Core
   private readonly byName = new Map<Name, Candidate>()
   /**
-   * The new members that announced themselves to us over TCP and wait for admission. We may be the
-   * only member that knows of them.
+   * The queue for new members that contacted us directly over TCP. We may be the only member that
+   * knows of them.
    */
   private readonly joiners = new CandidateQueue()
   private readonly recent = new CandidateQueue()
@@ -68,7 +69,10 @@ export class Admission {
   private hasDropped = false
   /** The members most recently admitted without a check, at most `limits.candidatesPinged`. */
   private readonly unchecked = new Set<NodeRecord>()
-  /** The hosts from which a joining member was admitted unchecked, at most `limits.candidates`. */
+  /**
+   * The hosts that have recently had a joining member admitted without a ping. The set holds at
+   * most `limits.candidates` hosts.
+   */
   private readonly hosts = new Set<string>()
   private hostsUntil = Number.NEGATIVE_INFINITY
   /** The incarnation that a member would have if it had started at monotonic time 0. */
@@ -136,9 +140,9 @@ export class Admission {
   }
 
   /**
-   * Records the host, and returns whether it is the first time since the list of hosts was last
-   * cleared. Returns false if the list is full. The first member that joins from a host needs no
-   * liveness check, because its TCP connection has shown that the host exists.
+   * Returns true at most once per host in each period of `HOSTS_LAST_MS`, and false if too many
+   * hosts are recorded. The first member that joins from a host needs no ping, because its TCP
+   * connection proves that the host exists.
    */
   private isNewHost(host: string): boolean {
     const { hosts, core } = this
@@ -172,8 +176,8 @@ export class Admission {
   }
 
   /**
-   * Whether a liveness check failed recently, which suggests invented members or crashes at
-   * startup.
+   * Whether a recently started member has just failed its liveness check. That suggests forged
+   * members, or crashes at startup.
    */
   private get isSuspended(): boolean {
     return this.budget.isSuspended(this.core.now)
@@ -215,8 +219,9 @@ export class Admission {
   private answeredLate(candidate: Candidate): void {
     const { members, sync } = this.core
     const { record, incarnation, isRecent } = candidate
-    // This new member was only slow, not invented. When it missed its pings, we dropped other new
-    // members as probably invented, so those probably exist too. A push/pull fetches them.
+    // When this member missed its pings, we suspected forgery and dropped other new members too.
+    // Its late ack shows that it was only slow. So the dropped members are probably real as well,
+    // and we fetch them with a push/pull.
     if (isRecent && this.hasDropped) {
       this.hasDropped = false
       sync.pushPullWithRandomMember(true)

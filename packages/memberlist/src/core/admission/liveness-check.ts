@@ -8,8 +8,8 @@ const PINGS = 4
 
 /**
  * Pings an address to find out whether a certain member runs there, before we believe what other
- * members report about it. The ping contains the member's name, and only a member with that name
- * answers. Go members behave the same way.
+ * members report about it. The ping contains the member's name. Both hearsay and Go's memberlist
+ * ignore a ping for another name, so an ack identifies the member.
  */
 export class LivenessCheck extends AckHandler {
   private readonly core: Core

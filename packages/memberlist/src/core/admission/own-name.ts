@@ -6,9 +6,9 @@ import { reportConflict, sameAddress } from '../verdicts/apply-alive.ts'
 import { LivenessCheck } from './liveness-check.ts'
 
 /**
- * An alive message with our name and another address suggests that another process uses our name.
- * We then make a push/pull to look for that process, at most once in this interval. After this
- * process was paused, we make the same check with this delay.
+ * The minimum interval between two searches for another process with our name. An alive message
+ * with our name and a different address triggers such a search, which is a push/pull. After this
+ * process was paused, we also search once, with this delay.
  */
 const LOOKUP_EVERY_MS = 5_000
 /**
@@ -30,10 +30,10 @@ const MOVE_TIMEOUTS = 10
  */
 export class OwnName {
   /**
-   * Whether we may change our advertised address when the other members list us at another of our
-   * own addresses. If false, we treat that address as belonging to another process, and so stop
-   * answering pings for our name. The other members would otherwise keep that address for as long
-   * as we answer there.
+   * Whether we may switch to another address of this machine when the other members list us there.
+   * If false, they have to switch to our advertised address instead. They do that only if the
+   * listed address stops answering. So we treat the listed address as another process's, and stop
+   * answering pings for our name.
    */
   mayMove = true
   private readonly core: Core
@@ -41,8 +41,9 @@ export class OwnName {
   private nextLookupAt = Number.NEGATIVE_INFINITY
   private incarnation = 0
   /**
-   * An address of this machine, other than the advertised one, at which the other members list us.
-   * If they still list us there at the time `until`, we advertise that address instead.
+   * Set when the other members list us at one of our addresses that we do not advertise. They have
+   * until the time `until` to switch to the advertised address. After that, we adopt the listed
+   * one.
    */
   private alias: { readonly record: NodeRecord; readonly until: number } | undefined
 
@@ -79,7 +80,10 @@ export class OwnName {
     this.core.effects.setTimer({ kind: 'own-name' }, LOOKUP_EVERY_MS)
   }
 
-  /** Runs on the timer, and checks whether another process has our name, or still has it. */
+  /**
+   * Handles the `own-name` timer. If another process holds our name, this pings it to see whether
+   * it is still running. Otherwise it starts a push/pull, to see at which address we are listed.
+   */
   checkName(): void {
     const { nameHolder, sync } = this.core
     if (nameHolder !== undefined) this.checkHolder(nameHolder, this.incarnation)
@@ -95,11 +99,10 @@ export class OwnName {
   }
 
   /**
-   * Called when we pinged the address that the other members list for our name, and received that
-   * ping ourselves. The address is therefore one of our own, although we do not advertise it. The
-   * other members may never switch to the advertised address, since they keep an address for as
-   * long as it answers. So if they still list the other address after a while, we advertise that
-   * one.
+   * Called when our ping to a possible duplicate of this member arrives at our own socket. The
+   * other members therefore list us at one of our own addresses, but not at the advertised one.
+   * They keep an address for as long as it answers, so they may never switch. We give them some
+   * time, and then advertise the listed address ourselves.
    */
   private foundSelf(record: NodeRecord): void {
     const { core, alias } = this

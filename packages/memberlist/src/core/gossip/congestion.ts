@@ -10,17 +10,16 @@ const CONGESTED_ROUNDS = 25
 
 /**
  * Whether more membership messages are queued than gossip can deliver soon, as when a thousand
- * members join at once or a partition heals. Each of a thousand members would then send each of a
- * thousand alive messages twelve times, mostly to members that already have them. A push/pull
- * carries the same information in fewer messages. So while the queue is congested, we differ from
- * Go:
+ * members join at once or a partition heals. Every member would then send a thousand alive messages
+ * a dozen times or more, mostly to members that already have them. A push/pull carries the same
+ * information in fewer messages. So while the queue is congested, we differ from Go:
  *
  * - Each round sends membership messages to only one member. User messages still go to the usual
  *   number of members.
  * - A duplicate alive message from another member counts as a transmission of ours.
  * - A new member that we learn of over TCP is not queued at all, unless push/pulls are off.
- * - We make extra push/pulls (`Sync.hurry`). The last of them follows the congestion, and delivers
- *   whatever the reduced gossip has missed.
+ * - Each round makes sure that a push/pull is due soon (`Sync.hurry`). So one more push/pull runs
+ *   after the last congested round, and delivers whatever the reduced gossip has missed.
  *
  * Without congestion, every message is sent the full number of times, so that it very likely
  * reaches every member.

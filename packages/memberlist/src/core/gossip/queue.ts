@@ -169,8 +169,8 @@ export class TransmitLimitedQueue {
 }
 
 /**
- * The index of a broadcast in its tier, the list of broadcasts that were sent equally often. A tier
- * is sorted by length, and then from old to new.
+ * Finds a broadcast's position in a tier by binary search. A tier holds the broadcasts that have
+ * the same transmission count. It is sorted by message length, and then from old to new.
  */
 function placeOf(tier: readonly Broadcast[], broadcast: Broadcast): number {
   let low = 0

@@ -3,11 +3,12 @@ import type { PartnerChoice } from './partners.ts'
 const RESOLUTION = 2 ** 30
 
 /**
- * Chooses gossip and push/pull partners mostly in our own zone. Together, the live members of a
- * zone send each other zone as much as one member sends in total, so updates cross between zones at
- * the same rate whatever the zone's size. If the default random choice would send less to other
- * zones, its rate applies. No member has a special role, and a zone stays connected as long as any
- * of its members is alive.
+ * Chooses gossip and push/pull partners mostly in our own zone.
+ *
+ * Traffic between zones does not grow with their size. If each member sends three packets per
+ * round, then all of zone A together sends about three to zone B. We never cross zones more often
+ * than the default random choice would. No member has a special role, so a zone stays connected as
+ * long as any of its members is alive.
  *
  * Members without a zone are treated as part of our zone, so that all members keep talking to them.
  */

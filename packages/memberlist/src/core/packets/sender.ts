@@ -19,11 +19,14 @@ export function beginPacket(core: Core): Writer {
   return builder.writer
 }
 
-/** Sends the written message with piggybacked gossip. Returns false if the packet cannot arrive. */
+/**
+ * Sends the message that the caller wrote after `beginPacket`, by default with piggybacked gossip.
+ * Returns false if sending fails at once.
+ */
 export function send(core: Core, to: Address, withGossip = true): boolean {
   if (!core.builder.addWritten()) {
-    // The message does not fit into a packet. That takes an overlong member name, and members with
-    // such names are never admitted to our table.
+    // The message does not fit into a packet. This can happen if a peer asks us to ping an overlong
+    // name. The members in our own table never have such names.
     core.counters.sendFailures++
     return false
   }

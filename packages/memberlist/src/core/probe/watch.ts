@@ -17,8 +17,9 @@ import type { WatchReport, WatchStream, WatchStreams } from './watch-streams.ts'
  *   ping ── ack ──▶ connect ── accepted ──▶ idle ── closed ──▶ `CrashCheck` ── crashed ──▶ dead
  *
  * The first ping proves that the member answers over UDP, so that a missing ack is meaningful later.
- * We send nothing on the open connection. A firewall rule resets a connection only in reply to a
- * segment, so it cannot close an idle one and make the member look crashed.
+ *
+ * We send nothing on the open connection, because a reset from a firewall would look like a crash.
+ * A firewall rule sends a reset only in reply to traffic, so it leaves an idle connection alone.
  */
 export class Watch implements Task, WatchStream {
   readonly record: NodeRecord
@@ -92,8 +93,8 @@ export class Watch implements Task, WatchStream {
     // Read the incarnation before the check. A process that takes over the name during the check
     // has a higher incarnation, so it is not declared dead.
     const incarnation = members.incarnation(slot)
-    // Use the shorter of two round-trip times: that of our ping before connecting, and that of the
-    // last probe. The former can be too long, because the member may still have been starting up.
+    // The ping before we connected may have been slow, because the member was still starting up. So
+    // use the round-trip time of the last probe if that is shorter.
     const roundTripMs = Math.min(this.roundTripMs, members.roundTripMs(slot) || this.roundTripMs)
     this.check = new CrashCheck(core, streams, slot, roundTripMs, (hasCrashed) => {
       if (hasCrashed && members.holds(slot, record.name) && this.isAllowed && !hasOldVoter(core)) {
@@ -110,10 +111,11 @@ export class Watch implements Task, WatchStream {
 }
 
 /**
- * Whether any member may be running a toolkit release before 0.5. When such a member collects votes
- * for a lease, it treats a failure report as proof that the reported process has exited, so a false
- * report is unsafe. This includes members listed as failed, since they may still be running behind
- * a partition.
+ * Whether any member may be running a toolkit release before 0.5. When those releases collect votes
+ * for a lease, they take a failure report as proof that the process has exited. A false report is
+ * then unsafe.
+ *
+ * We check failed members too, since they may still be running behind a partition.
  */
 function hasOldVoter({ members }: Core): boolean {
   let found = false

@@ -42,10 +42,13 @@ interface Pause {
 
 /**
  * Chooses the members that we watch for a crash, and keeps a `Watch` on each. Go has no such
- * mechanism. We watch the next four members in the order of their names' hashes, and the next
- * member in the order of the names themselves. Members with similar names tend to share a host and
- * to crash together, and the hash separates them. Releases before 0.8 use only the order of names,
- * so without the fifth watch a rolling upgrade would leave some members unwatched.
+ * mechanism.
+ *
+ * We sort the members by the hash of their names, and watch the four that follow us. Members with
+ * similar names tend to share a host and to crash together, and the hash separates them.
+ *
+ * We also watch the member that follows us by name. Releases before 0.8 choose only by name. During
+ * a rolling upgrade, a member might otherwise be chosen by neither old nor new members.
  */
 export class Watches implements Task {
   isOver = false
