@@ -65,8 +65,8 @@ export const kvLimits = {
    */
   pushValueBytes: 96 * KiB,
   /**
-   * The maximum size of one message that pushes new writes to a member. A link splits a frame of
-   * over 128 KiB into parts, and later frames could then overtake it.
+   * The maximum size of one message that pushes new writes to a member. It stays below 128 KiB to
+   * keep messages in order. Larger messages are sent in parts, and later ones can overtake them.
    */
   pushBytes: 120 * KiB,
   /**
@@ -95,8 +95,9 @@ export const kvLimits = {
    */
   waitingMessages: 4_096,
   /**
-   * The maximum number of writing processes (origins) for which a replica records which writes it
-   * has received. With more origins, a key that was deleted long ago can reappear.
+   * The maximum number of writing processes (origins) that a replica remembers. It needs their past
+   * writes to recognize deleted keys. With more origins, a key that was deleted long ago can
+   * reappear.
    */
   origins: 1_024,
   /**

@@ -108,9 +108,9 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     const { peers, state } = this.replica
     const { isCaughtUpWith = true, sum = 0 } = peers.get(member) ?? {}
     this.replica.memberDown(this.instant(), member)
-    // Report the member only if it may have had keys that we lack. If its checksum of all entries
-    // equals ours, we have its keys even without a finished comparison. That happens because a
-    // leaving member sends us its entries.
+    // Report the member only if it may have had keys that we lack. Equal checksums rule that out,
+    // even if no comparison has finished. For example, a leaving member may have handed its entries
+    // over to us.
     if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
   }
 

@@ -8,9 +8,12 @@ const FIRST_PAUSE_MS = 20
 const LONGEST_PAUSE_MS = 500
 
 /**
- * Waits until every peer has the local writes that were made after a mark, or later writes of the
- * same keys. A mark is the sequence number of a local write. The barrier keeps only the latest such
- * number for each leaf of the hash tree, so its memory use is fixed, however old a mark is.
+ * Lets a caller wait until every peer has the writes that it has just made. The caller reads
+ * `mark`, writes some keys, and passes the mark to `wait`. A peer may also have a later write of
+ * the same key instead.
+ *
+ * A mark is the sequence number of a local write. The barrier remembers only one such number for
+ * each leaf of the hash tree. So an old mark costs no extra memory.
  */
 export class WriteBarrier {
   private readonly driver: ReplicaDriver
@@ -86,8 +89,8 @@ class WriteReceipts {
   private readonly waiters = new Map<() => void, number>()
   private transfers = 0
   /**
-   * The next transfer to the peer must include the local writes whose sequence numbers are above
-   * this one. It is the lowest `mark` among the calls of `wait` since the last transfer began.
+   * The next transfer covers the local writes after this sequence number. Several calls of `wait`
+   * can share that transfer, so this is the lowest of their marks.
    */
   private nextMark: number | undefined
   private isRunning = false
@@ -107,10 +110,11 @@ class WriteReceipts {
   }
 
   /**
-   * Resolves with true once the peer has confirmed the local writes after `mark` or is no longer
-   * present, and with false if it confirms nothing for `patienceMs`. That time counts from the last
-   * progress of the transfer, which continues after a timeout. So during one outage only the first
-   * calls wait, and later calls fail at once.
+   * Waits for the peer to confirm the local writes after sequence number `mark`. Resolves with true
+   * once it has done so or is gone. Resolves with false if it confirms nothing for `patienceMs`.
+   *
+   * A timeout does not stop the transfer, and a new call does not restart the countdown. So during
+   * one outage only the first calls wait, and later calls fail at once.
    */
   wait(mark: number, patienceMs: number): Promise<boolean> {
     const { clock } = this.driver.runtime
@@ -163,9 +167,8 @@ class WriteReceipts {
     for (let leaf = 0; leaf < LEAVES; leaf++) {
       const confirmed = confirmedIn[leaf]
       if (lastWriteIn[leaf] <= Math.max(mark, confirmed)) continue
-      // Record the writes in this leaf of the hash tree as confirmed, although they are not yet.
-      // That is safe because only transfers read `confirmedIn`, and the next one starts after this
-      // one has finished.
+      // Mark this leaf of the hash tree as confirmed in advance. That is safe: only transfers read
+      // `confirmedIn`, and they run one at a time.
       confirmedIn[leaf] = lastWriteIn[leaf]
       for (const write of state.entries.writesIn(leaf)) {
         const isOurs = write.origin.name === state.self.name

@@ -234,10 +234,11 @@ class GoExampleStore extends BaseStore implements KvStore {
   }
 
   /**
-   * Merges another member's state during a join, in which each side gets the other's state. If both
-   * sides have a key, a Go member always adopts the other side's value, so two Go members swap
-   * their values. This store instead keeps the greater value and sends it again. A Go member then
-   * adopts that value, and two hearsay members both choose it.
+   * Merges another member's state during a join. Both members do this, each with the other's state.
+   *
+   * The two may have different values for a key. A Go member always adopts the other value, so two
+   * Go members just swap values. To make both sides agree, this store picks the greater value and
+   * sends it as an update.
    */
   private merge(state: Uint8Array): void {
     this.counters.bytesReceived += state.length

@@ -5,7 +5,7 @@ import { type MissedListener, Streamer } from './streamer.ts'
 
 /** The maximum number of updates that are being gossiped at once. Further writes are refused. */
 const MAX_GOSSIPED = 2_048
-/** The maximum number of members that also get each update directly, in a packet. */
+/** The maximum number of members that also get a gossiped update directly, in a packet. */
 const MAX_DIRECT_MEMBERS = 256
 
 /**
@@ -52,8 +52,8 @@ export class Spreader {
   spread(key: string, update: Uint8Array): void {
     if (this.peers === 0) return
     if (update.length > this.list.packetBudget || this.streamer.has(key)) {
-      // Replace the key's queued gossip by an empty message. Otherwise gossip would repeat the
-      // older value after this update has arrived.
+      // This update goes by stream, but an older value of the key may still be in the gossip queue.
+      // That value could arrive later and overwrite the new one. So replace it by an empty message.
       if (this.gossiped.delete(key)) this.gossip(key, joinUpdates([]))
       this.streamer.add(key, update, this.others())
       return

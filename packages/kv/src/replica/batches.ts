@@ -23,8 +23,8 @@ import type { UnsavedChanges } from './state.ts'
  */
 const SMALL_HISTORY = 64
 /**
- * A large history (the record of received writes) is not stored with every batch. The interval at
- * which it is stored grows by this much for each writing process beyond `SMALL_HISTORY`.
+ * The history of received writes is stored less often as it grows. Each writing process beyond
+ * `SMALL_HISTORY` adds this much to the interval.
  */
 const HISTORY_MS_PER_ORIGIN = 10
 
@@ -147,8 +147,9 @@ export class Batches {
     const { core, messages } = this
     const bytes = encodeMessage(message)
     const afterBatch = this.lastTaken + (this.hasUnsaved ? 1 : 0)
-    // While the storage is failing, all unstored writes came from other members and will not be
-    // undone. Only a confirmation has to wait then, because it promises that a write is stored.
+    // While the storage is failing, answers need not wait for it. The application's writes are
+    // refused, and writes from other members are never undone. A confirmation must still wait,
+    // because it promises that a write is stored.
     const mayGoUnstored = this.refusedBytes !== undefined && message.type !== 'confirm'
     if (afterBatch <= this.lastFinished || mayGoUnstored) core.sendEncoded(member, bytes, token)
     else if (messages.length >= kvLimits.waitingMessages) core.dropMessage(token)

@@ -12,17 +12,17 @@ import type { Instant } from './effects.ts'
 export class Clock {
   private readonly maxSkewMs: number
   /**
-   * The lowest and the highest value that the median of all members' clocks can have, whatever our
-   * own clock says. Both are offsets from our monotonic clock. We use our own wall clock while it
-   * is within `maxSkewMs` of this range.
+   * The other members' clocks confine the median to this range, whatever our own clock says. Both
+   * ends are offsets from our monotonic clock. We trust our wall clock while it is within
+   * `maxSkewMs` of the range.
    */
   private lowest = Number.NEGATIVE_INFINITY
   private highest = Number.POSITIVE_INFINITY
   private others: readonly number[] = []
   private lead: number | undefined
   /**
-   * The offset of the replica's time from our monotonic clock, as of the last moment when the other
-   * members' clocks agreed with ours.
+   * The time that we and the other members last agreed on, as an offset from our monotonic clock.
+   * `stampTime` falls back on it if our wall clock is set back.
    */
   private agreedLead = Number.NEGATIVE_INFINITY
   private jumpedAt = Number.NEGATIVE_INFINITY
@@ -59,12 +59,12 @@ export class Clock {
   }
 
   /**
-   * Returns the time for a new write's timestamp. That is the result of `time`, with one exception.
+   * Returns the time for a new write's timestamp. Normally that is the result of `time`.
    *
-   * If our clock is set back, our new writes get early timestamps. They could then lose against
-   * older writes whose tombstones we have forgotten. With several other members the median corrects
-   * that, but with only one it does not. So if the only other member's clock still shows the time
-   * on which we both agreed before, we keep using that time.
+   * The exception is a cluster of two members, where no median can correct a wrong clock. Suppose
+   * that both clocks agree, and then ours is set back. Our new writes could now lose against older
+   * writes whose tombstones we have forgotten. So we keep using the agreed time while the other
+   * member's clock still shows it.
    */
   stampTime(at: Instant): number {
     const { agreedLead, others } = this

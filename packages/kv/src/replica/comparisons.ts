@@ -11,9 +11,9 @@ import type { Origin, Write } from './write.ts'
 const MOST_PAUSE_MS = 30_000
 const MOST_TRIES = 4
 /**
- * Once a peer has sent this many keys for one leaf of the hash tree, we skip the leaf as soon as an
- * answer brings no write that we accept. Real leaves are far smaller, so this only stops a peer
- * that invents keys.
+ * Guards against a peer that invents keys. Past this many keys in one leaf of the hash tree, an
+ * answer must bring a write that we accept. Otherwise we skip the leaf. Real leaves are far
+ * smaller.
  */
 const MAX_OFFERED_KEYS = 65_536
 
@@ -27,10 +27,10 @@ interface Comparison {
   tries: number
   leaves: number[]
   /**
-   * The digests, by key, of the writes that the peer has sent so far for the first of `leaves`.
-   * This matters if that leaf needs several answers. The next request lists these digests as known.
-   * Otherwise the peer would repeat the writes that we did not accept, and never reach the rest of
-   * the leaf. See `MAX_OFFERED_KEYS` for the limit.
+   * The writes that the peer has sent so far for the current leaf, as digests by key. A large leaf
+   * takes several answers, and we may refuse some of its writes. The next request lists these
+   * digests as known, so that the peer moves on to the rest of the leaf. `MAX_OFFERED_KEYS` is the
+   * limit.
    */
   readonly offered: Map<string, number>
   /**
@@ -49,9 +49,10 @@ interface Comparison {
    */
   absent: Write[] | undefined
   /**
-   * For each leaf of the hash tree that differs: the peer's sum, and whether we held values there
-   * that are old enough to have been deleted without a trace. This is used only with a peer on 0.6
-   * or earlier, which does not tell us which of our writes it lacks.
+   * Used only with a peer on 0.6 or earlier, which does not say which of our writes it lacks.
+   * `isCopied` works from these notes instead. For each differing leaf of the hash tree, `sum` is
+   * the peer's checksum. `hadOld` says that we held a value there whose deletion the peer may have
+   * forgotten.
    */
   readonly expected: Map<number, { readonly sum: number; readonly hadOld: boolean }>
   /**
@@ -60,10 +61,10 @@ interface Comparison {
    */
   readonly ahead: Set<Write>
   /**
-   * These three fields record our state when the comparison began: the identity under which we
-   * write, the count of pushes with old values (`IncomingWrites.oldPushes`), and the count of
-   * undone local writes. If one of them changes, entries that were already compared may have
-   * changed too. The peer's history of received writes is then not merged into ours.
+   * Our entries can change after they were compared, which makes it unsafe to merge the peer's
+   * history. To detect that, we note three things at the start: our identity as a writer,
+   * `IncomingWrites.oldPushes`, and the number of undone local writes. If any of them changes, we
+   * skip the merge.
    */
   readonly self: Origin
   readonly oldPushes: number
@@ -94,8 +95,8 @@ export class Comparisons {
   private readonly absence: LongAbsence
   private current: Comparison | undefined
   /**
-   * A finished comparison whose result is not fully applied yet. The peer's history of received
-   * writes is merged into ours once our local writes up to the sequence number `number` are stored.
+   * A finished comparison that is waiting for `mergeHistory`. The merge can proceed once our local
+   * writes up to sequence number `number` are stored.
    */
   private unmerged: { readonly comparison: Comparison; readonly number: number } | undefined
   private requests: number
@@ -250,9 +251,11 @@ export class Comparisons {
   }
 
   /**
-   * Merges the peer's history of received writes from the last comparison into ours. It does
-   * nothing while a local write that replaced an old value is not stored, because undoing that
-   * write could restore a value that the peer knows to be deleted.
+   * Merges the peer's history of received writes into ours after a comparison.
+   *
+   * The merge may have to wait for the disk. Suppose that a local write has replaced an old value,
+   * which the peer knows to be deleted. If the disk refuses that write, the old value returns. So
+   * this method does nothing until such writes are stored.
    */
   mergeHistory(): void {
     const { state } = this.core
@@ -265,9 +268,8 @@ export class Comparisons {
     if (state.keyCount > 0) state.caughtUpAt = this.core.time
     const { sum } = state.history
     state.history.merge(history?.list() ?? [])
-    // Store our history only if the merge has changed it. Replies to peers are held back until all
-    // changes are stored, so in a busy process a needless save delays them by a whole turn of the
-    // event loop.
+    // Skip the save if the merge changed nothing. Our replies to peers wait for any pending save.
+    // In a busy process, even a needless save delays them by a whole turn of the event loop.
     if (state.history.sum !== sum) state.markUnsaved()
   }
 
@@ -283,17 +285,17 @@ export class Comparisons {
   }
 
   /**
-   * Whether this leaf of the hash tree was copied completely from a peer on 0.6 or earlier. That
-   * means that we hold every write that the peer had in the leaf, and no value that the peer knows
-   * to be deleted.
+   * Whether we have fully copied this leaf of the hash tree from a peer on 0.6 or earlier. We must
+   * hold every write that the peer had there. We must also hold no value that the peer knows to be
+   * deleted.
    */
   private isCopied({ expected, history }: Comparison, leaf: number): boolean {
     const { entries } = this.core.state
     const { sum, hadOld = true } = expected.get(leaf) ?? {}
     if (entries.leafSum(leaf) === sum) return true
-    // Our sum for this leaf differs from the one that the peer announced. That is harmless if the
-    // leaf has a write that the peer had not received yet. Without such a write, the peer may have
-    // restarted empty in the middle of the comparison.
+    // The sums still differ. That is harmless if we hold a write here that the peer had not
+    // received. Without such a write, the peer may have restarted empty during the comparison. If
+    // we had an old value here, the peer may have deleted it.
     const isLater = ({ origin, number }: Write): boolean =>
       history?.has(origin.id, number) === false
     return !hadOld && [...entries.writesIn(leaf)].some(isLater)
@@ -312,9 +314,9 @@ export class Comparisons {
       return
     }
     const { entries, isFull, room: free } = this.core.state
-    // Unless the store is marked as full, tell the peer that we have more room than we do. The peer
-    // leaves out values that would not fit, and the store is only marked as full when it has to
-    // refuse a write.
+    // Overstate our room until the store is marked as full. The store gets that mark only by
+    // refusing a write. Given the true figure, the peer would leave out the values that do not fit,
+    // and we would have nothing to refuse.
     const room = Math.min(free + (isFull ? 0 : kvLimits.valueBytes), Number.MAX_SAFE_INTEGER)
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
@@ -374,9 +376,8 @@ export class Comparisons {
     if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
-      // Do not count a value that has expired by the peer's clock, which may be slightly ahead of
-      // ours. A full store keeps no tombstone for an expired value, so the value would look
-      // deleted.
+      // The peer's clock may be slightly ahead, so a value can expire there first. A full peer
+      // keeps no tombstone for it. Do not mistake that for a deletion.
       !write.isOver(discardedUntil) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)

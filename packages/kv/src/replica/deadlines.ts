@@ -38,9 +38,7 @@ export class Deadlines {
     this.writes = []
   }
 
-  /**
-   * Inserts the write, starting at the free index and moving up or down until the heap order holds.
-   */
+  /** Fills the vacant slot at index `free` with the write, and sifts it up or down the heap. */
   private settle(free: number, at: number, write: Write): void {
     const { times, writes } = this
     let place = free

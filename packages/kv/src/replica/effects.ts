@@ -50,8 +50,8 @@ export type ReplicaEvent =
     }
   | { readonly type: 'refused'; readonly reason: RefusalReason; readonly member: string }
   /**
-   * These writes are about to be dropped, because the member's record of received writes shows that
-   * their keys were deleted long ago.
+   * We are about to drop these writes. A comparison with `member` has shown that their keys were
+   * deleted long ago.
    */
   | { readonly type: 'dropped'; readonly member: string; readonly writes: readonly Write[] }
   | { readonly type: 'full'; readonly full: boolean }

@@ -6,14 +6,14 @@ import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
 /**
- * A handover of our entries to a peer fails after this time without progress, plus the time needed
- * to send its largest value over a slow link.
+ * A handover fails after this time without progress. Large values extend the timeout, because they
+ * take a while to cross a slow link.
  */
 const STALL_MS = 5_000
 const SLOWEST_BYTES_PER_MS = 1_000
 /**
- * After this time without progress, the handover counts as complete if the peer last reported the
- * same checksum of its entries as we have.
+ * A peer may stop answering although it has all our entries. After this time without progress, we
+ * look at the checksum in its last status message. If that equals ours, the handover is complete.
  */
 const SILENCE_MS = 400
 
@@ -41,9 +41,8 @@ export class ReplicaHandover {
     this.onEnd = onEnd
     this.core = core
     this.peer = peer
-    // A handover sends `compare` requests, as an ordinary comparison does. Its request number is
-    // below 2 ** 41, where the numbers of comparisons start, so that the answers cannot be
-    // confused.
+    // Handovers and ordinary comparisons both send `compare` requests. Comparisons number theirs
+    // from 2 ** 41 up. A lower number here keeps the answers apart.
     this.request = 2 ** 40 + core.random(2 ** 32)
     this.progressAt = core.at.now
     this.leaves = allLeaves()

@@ -9,41 +9,39 @@ export interface OriginHistory {
 }
 
 /**
- * Records every write that this replica has ever received, by origin and sequence number, including
- * writes that were already outdated when they arrived. `long-absence.ts` compares histories to find
- * deleted keys whose tombstones are forgotten.
+ * Records which writes this replica has received, even those that were outdated on arrival. A write
+ * is identified by its origin (the writing process) and its sequence number. `long-absence.ts`
+ * compares histories to find deleted keys whose tombstones are forgotten.
  *
- * The history keeps at most `kvLimits.origins` origins. A write matters here only after it has been
- * replaced or removed, and `release` records it again at that moment. So the history first forgets
- * origins whose writes are all still held. Next it forgets the origin that has gone longest without
- * a write being removed. `list` returns the origins in that order, which passes the order on to
- * peers and the storage.
+ * Above `kvLimits.origins`, the history must forget origins. An origin goes first if the replica
+ * still holds all of its writes. That is safe, because `release` records a write again when it is
+ * replaced or removed. Next goes the origin that has been longest without such a removal. Peers and
+ * the storage learn this order from `list`.
  */
 export class ReplicaHistory {
   /**
-   * Whether the next batch must store the history. The flag is set when the history on disk may not
-   * list a write that has left the entries, so that a restart would lose all record of that write.
+   * Whether the next batch must store the history. Once a write is replaced or removed, only the
+   * history remembers it. If the copy on disk lacks that write, a restart would forget it.
    */
   private isUrgent = false
   private readonly byOrigin = new Map<string, NumberRanges>()
   /**
-   * Every origin (writing process) in the history is in one of these two sets. When there are too
-   * many origins, those in `spare` are forgotten first, and then those in `needed`, from the start
-   * of each set. An origin is spare if the replica still holds all of its writes, unless there are
-   * very many of them (`isLarge`).
+   * These two sets hold the origins (writing processes) in eviction order: first `spare`, then
+   * `needed`. A spare origin is cheap to forget, because the replica still holds all of its writes.
+   * An origin with very many entries is not spare (see `isLarge`).
    */
   private readonly spare = new Set<string>()
   private needed = new Set<string>()
   /**
-   * An origin (writing process) moves to the end of `needed` when one of its writes is removed, so
-   * that it is forgotten last. Doing that for each write would be slow. So this set has the origins
-   * that were moved since `needed` last grew, and they are not moved again.
+   * The origins that were recently moved to the end of `needed`, where they are evicted last.
+   * Moving an origin for every removed write would be slow, so `renew` skips these. The set is
+   * cleared when `needed` gains an origin, and after a merge.
    */
   private readonly renewed = new Set<string>()
   /**
-   * The origins (writing processes) that were most recently evicted from the history, at most
-   * `kvLimits.origins`. A peer may still list their writes, and `countMissed` must not conclude
-   * that we never received those.
+   * The most recently evicted origins (writing processes), at most `kvLimits.origins`. A peer's
+   * history may still list their writes. Without this map, `countMissed` would count those writes
+   * as never received.
    */
   private readonly forgotten = new Map<string, NumberRanges>()
   /**
@@ -96,9 +94,8 @@ export class ReplicaHistory {
     for (const [originId, numbers] of other.byOrigin) {
       count += numbers.countOutside(this.recall(originId), limits.get(originId) ?? Infinity)
     }
-    // A history that has reached its limit on origins (writing processes) may have forgotten writes
-    // that the replica still holds. The loop above counted those as never received, so subtract
-    // them again.
+    // A full history may have evicted a write that we still hold as an entry. The loop above has
+    // then counted that write as missed. Take such writes off the count.
     for (const { origin, number } of this.isFull && count > 0 ? entries : []) {
       const isCounted = other.has(origin.id, number) && number < (limits.get(origin.id) ?? Infinity)
       if (isCounted && this.recall(origin.id)?.has(number) !== true) count--
@@ -134,11 +131,9 @@ export class ReplicaHistory {
    */
   merge(others: readonly OriginHistory[]): void {
     const places = new Map([...this.needed].map((originId, place) => [originId, place]))
-    // Decide the order in which the origins (writing processes) will be forgotten. `others` is in
-    // the other replica's order, and an origin that brings new writes keeps its position relative
-    // to the origins that follow it there. But the merge never moves an origin beyond position
-    // `kvLimits.origins / 2`, since the other history may be months old, and must not displace our
-    // most recent origins.
+    // Fit the merged origins (writing processes) into our eviction order. For origins that bring
+    // new writes, follow the order of `others`. But the other history may be months old, and must
+    // not displace our most recent origins. So no origin is moved past half of `kvLimits.origins`.
     let place = kvLimits.origins / 2
     for (const { originId, numbers } of [...others].reverse()) {
       const ours = places.get(originId)
@@ -184,8 +179,8 @@ export class ReplicaHistory {
   }
 
   /**
-   * Returns the origin's sequence numbers for the caller to change, and adds the origin if
-   * necessary.
+   * Returns the origin's sequence numbers, and adds the origin if necessary. The caller may change
+   * them, so this also discards the cached checksum.
    */
   private numbersOf(originId: string): NumberRanges {
     this.knownSum = undefined
@@ -207,9 +202,9 @@ export class ReplicaHistory {
   }
 
   /**
-   * Whether we hold so many writes of this origin (writing process) that we should not forget it.
-   * The writes of a forgotten origin are recorded again one by one as they are removed, and this
-   * many could need more than `kvLimits.ranges` ranges.
+   * Whether we hold too many writes of this origin (writing process) to forget it safely. After
+   * forgetting an origin, we record its writes again one by one, as they are removed. Each could
+   * need a range of its own, and only `kvLimits.ranges` ranges fit.
    */
   private isLarge(originId: string): boolean {
     return (this.held.get(originId) ?? 0) > kvLimits.ranges

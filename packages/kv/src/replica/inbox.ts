@@ -9,8 +9,8 @@ interface Fetch {
   readonly digest: number
   readonly pauseMs: number
   /**
-   * Before this time, another announcement of the same value does not cause a new request, unless
-   * `lackedRoom` is set and the store has room again. `fetchRest` ignores this time.
+   * Until this time, we ignore further announcements of the same value. The exception is a value
+   * that did not fit, once the store has room again. `fetchRest` ignores this time.
    */
   until: number
   /** The member that was asked for the value. Undefined once the value has arrived. */
@@ -28,9 +28,9 @@ interface Fetch {
  */
 export class IncomingWrites {
   /**
-   * The number of pushes that brought values so old that another member may have deleted them and
-   * forgotten the tombstone. If this number changes during a comparison, the comparison may have
-   * overlooked those values, and the peer's history of received writes is not merged.
+   * Counts the pushes that brought an old value. Another member may have deleted such a value and
+   * forgotten the tombstone. A running comparison can overlook the value if it arrives midway. So
+   * the comparison does not merge the peer's history if this count has changed.
    */
   oldPushes = 0
   private readonly core: ReplicaCore
@@ -63,8 +63,8 @@ export class IncomingWrites {
   }
 
   /**
-   * Applies a peer's writes. Returns how many were accepted, and in `isWhole` whether we now have
-   * each of them or know that it is outdated.
+   * Applies a peer's writes. `taken` is the number of writes that we accepted. `isWhole` is true if
+   * all the others were known or outdated.
    */
   receive(peer: ReplicaPeer, writes: readonly Write[]): { taken: number; isWhole: boolean } {
     const { core } = this
@@ -142,8 +142,8 @@ export class IncomingWrites {
   }
 
   /**
-   * Requests again the values that did not fit into the peer's last answer. Each answer has at
-   * least one value, so this does not repeat forever.
+   * Requests again the values that did not fit into the peer's last answer. This runs only after a
+   * requested value has arrived, so it does not repeat forever.
    */
   private fetchRest(peer: ReplicaPeer): void {
     const keys: string[] = []
@@ -153,9 +153,8 @@ export class IncomingWrites {
       keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
-    // All requested values have arrived, so allow the next comparison with this peer at once. The
-    // last one started a backoff, because it only found large values to fetch and accepted no write
-    // itself. The peer may have more writes for us.
+    // A comparison that finds only large values accepts no write itself, and so starts a backoff.
+    // Those values have now arrived, and the peer may have more. End the backoff.
     else if (!this.core.state.isFull) peer.nextComparisonAt = 0
   }
 

@@ -7,8 +7,8 @@ import { HORIZON_KEY } from './retention.ts'
 import type { Write } from './write.ts'
 
 /**
- * We warn if the number of keys that we have dropped because of one peer exceeds `USUAL_DROPS` plus
- * the fraction `USUAL_DROPS_PART` of our remaining keys.
+ * We warn if one peer makes us drop unusually many keys. These two constants set the threshold: a
+ * fixed number, plus a share of our remaining keys.
  */
 const USUAL_DROPS = 100
 const USUAL_DROPS_PART = 0.1
@@ -18,9 +18,8 @@ const USUAL_DROPS_PART = 0.1
  */
 const KEYS_AT_ONCE = 50_000
 /**
- * A peer may have received one of our values and no longer hold it, without any evidence that the
- * key was deleted. We then wait this long for another peer to prove the deletion, before we write
- * the key again.
+ * Suppose that a peer seems to have lost one of our values. Another peer may yet prove that the key
+ * was deleted. We wait this long for that proof before we write the value again.
  */
 const PATIENCE_MS = 20_000
 
@@ -28,52 +27,51 @@ const PATIENCE_MS = 20_000
 export interface Findings {
   /** The writes that the peer had received when the comparison began. */
   readonly history: ReplicaHistory
-  /** Our values that the peer has received but no longer holds. */
+  /** Our values that the peer once received but no longer has. It has deleted or lost them. */
   readonly absent: readonly Write[]
 }
 
 /**
  * Removes keys that were deleted while this member was away for longer than tombstones last.
  *
- * Such a value is "absent" at a peer: the peer has received the write, and holds nothing for its
- * key. But a peer that has lost keys looks the same. Each deletion is itself a write, so we drop
- * the absent values only if we have missed at least as many of the peer's writes. Otherwise the
- * deletion is in doubt, and we write the values again. docs/internals/kv.md has the full argument.
+ * Suppose that we return with a value, and a peer has received that write but holds nothing for its
+ * key. We call the value "absent". The peer has either deleted it or lost it. Each deletion is a
+ * write, so we count the writes that the peer has received and we have missed. If they are enough
+ * to explain all absent values, we drop those values. Otherwise we write them again.
+ * docs/internals/kv.md has the full argument.
  *
- * The following predicates in this file, state.ts and retention.ts classify a write by its age. The
- * hours are those of the default `tombstoneLifeMs`. The expiry horizon is the time up to which
- * expired keys have been evicted to make room.
+ * A write's age decides how it is treated. The predicates below are in this file, state.ts and
+ * retention.ts. The hours assume the default `tombstoneLifeMs`. A full store evicts expired keys
+ * up to a time called the horizon.
  *
- * - `isTooFarAhead`: over ten years ahead. The write is refused, so that nobody can block a key.
- * - `isAhead`: over an hour ahead, so its real age is unknown. The write is refused or dropped by
- *   the same rules as an old one. But a member does not drop it if that member runs 0.7, or if its
- *   own clock is ahead too.
- * - `isYoung`: under an hour old. The write does not count as missed, because a tombstone that
- *   young would still exist, unless expired keys are being evicted.
- * - `mayBeDeleted`: an hour old, or `isOld`. The write is refused if we have received it before and
- *   no longer hold it.
- * - `isForgottenEarly`: one to two hours old in a full store, or expired before the horizon. Its
- *   tombstone is evicted.
- * - `isForgotten`: 24 hours old, or `isForgottenEarly`. Its tombstone is no longer accepted.
- * - `isBehindHorizon`: older than an expiry horizon from the last day. The write that replaced it
- *   may have been forgotten.
- * - `isOld`: `isForgotten` or `isBehindHorizon`. The value is dropped if we have missed enough
- *   writes, as described above.
- * - `mayBeReturning`: `isOld`, and missing here although we had caught up, while our history of
- *   received writes is at its size limit. The write is accepted, with the warning `kv-kept`.
+ * - `isTooFarAhead`: over ten years ahead. We refuse the write, so that nobody can block a key.
+ * - `isAhead`: over an hour ahead, so its real age is unknown. We refuse or drop it like an old
+ *   write. A member on 0.7 does not drop it, and neither does one whose own clock is ahead too.
+ * - `isYoung`: under an hour old. It does not count as missed, because its tombstone would still
+ *   exist. It does count while expired keys are being evicted.
+ * - `mayBeDeleted`: at least an hour old, or `isOld`. We refuse the write if we have received it
+ *   before and no longer hold it.
+ * - `isForgottenEarly`: older than a full store's cutoff of one to two hours, or expired before the
+ *   horizon. We evict such a tombstone.
+ * - `isForgotten`: 24 hours old, or `isForgottenEarly`. We accept such a tombstone only for a key
+ *   that we hold.
+ * - `isBehindHorizon`: older than a horizon from the last day. The write that replaced it may have
+ *   been forgotten.
+ * - `isOld`: `isForgotten` or `isBehindHorizon`. We may drop such a value if it is absent.
+ * - `mayBeReturning`: `isOld` and missing here, although we should have received it long ago. Our
+ *   history is full and may have forgotten it. We accept the write, with the warning `kv-kept`.
  *
- * Releases up to 0.6 do not tell us which of our writes they lack. We collect their `deleted`
- * messages instead, and count the missed writes once those messages begin to repeat. We do the same
- * with any peer while we have no room for all of its keys. `Comparisons.isCopied` decides whether
- * we may merge the history of a peer on such a release. Each hash tree leaf that we fetched must
- * either have the sum that the peer announced, or have had no old value and been written to since.
+ * A peer on 0.6 or earlier does not say which of our writes it lacks. We collect its `deleted`
+ * messages instead, and start counting once they repeat. We do the same with any peer while we have
+ * no room for all of its keys. `Comparisons.isCopied` decides whether we may merge the history of a
+ * peer on such a release.
  */
 export class LongAbsence {
   private readonly core: ReplicaCore
   /**
-   * Our values that a comparison has shown to be deleted, but that we have not dropped yet, usually
-   * because they were written too recently. They must not be written again when another peer lacks
-   * them.
+   * Values that a comparison has shown to be deleted, but that we still hold. Usually they are too
+   * recent to drop. If another peer lacks one of them, we must not restore it as if that peer had
+   * lost it.
    */
   private readonly explained = new WeakSet<Write>()
 
@@ -86,16 +84,16 @@ export class LongAbsence {
   }
 
   /**
-   * Remembers a recent write that the peer has pushed. `countMissed` looks for deletions whose
-   * tombstones are forgotten. This write and the peer's later writes are too recent to be such
-   * deletions, so it leaves them out.
+   * Remembers a recent write of the peer, so that `countMissed` can skip it and the peer's later
+   * writes. A recent delete still has its tombstone, so it cannot explain a key that has vanished
+   * without one.
    */
   pushed(peer: ReplicaPeer, { writes }: MessageOf<'push'>): void {
     const first = writes.at(0)
     if (first?.origin.name !== peer.name) return
-    // Estimate when the write was made. If its timestamp is in the future, use the time at which
-    // the peer last answered a status message promptly. The arrival time would be unreliable, since
-    // this process may have been frozen.
+    // Estimate when the write was made. A timestamp in the future is useless for that. So is the
+    // arrival time, since this process may have been frozen. Fall back on the time of the peer's
+    // last prompt answer.
     const ms = first.ms < this.core.time + this.core.settings.maxSkewMs ? first.ms : peer.answeredMs
     if (!this.isYoung({ ms })) return
     if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return
@@ -103,9 +101,9 @@ export class LongAbsence {
   }
 
   /**
-   * Handles a `deleted` message, which lists values of ours that the peer has refused because it
-   * believes that their keys were deleted. The peer refuses them again each time it compares its
-   * entries with ours. So we have the complete list once a message adds nothing new.
+   * Collects the values that the peer has refused because it believes that their keys were deleted.
+   * The peer reports them in `deleted` messages, and does so again in every comparison with us.
+   * Once a message only repeats known values, we treat the list as complete.
    */
   reported(peer: ReplicaPeer, { writes }: MessageOf<'deleted'>): void {
     const { state, time } = this.core
@@ -119,10 +117,12 @@ export class LongAbsence {
   }
 
   /**
-   * Handles our values that the peer has received but no longer holds (`absent`). Each deletion is
-   * a write, so they can all have been deleted only if we have missed at least as many of the
-   * peer's writes. In that case we drop those that are old enough. Otherwise the peer has probably
-   * lost them, and we write them again after a wait. Returns true if no such value remains.
+   * Decides what to do with the `absent` values, which the peer once received but no longer has.
+   * Returns true if we hold none of them afterwards.
+   *
+   * Each deletion is a write. For example, ten absent values can all be deletions only if we have
+   * missed at least ten writes. In that case we drop the values that are old enough. Otherwise the
+   * peer has probably lost them, and we write them again after a wait.
    */
   settle(peer: ReplicaPeer, { history, absent }: Findings): boolean {
     const { at, peers, state, time } = this.core
@@ -130,9 +130,9 @@ export class LongAbsence {
       peer.doubtedSince = undefined
       return true
     }
-    // If the peer lacks more values than we have missed writes, deletions cannot explain them all,
-    // and the peer has lost keys. It stays in doubt until it lacks none of our values. Otherwise,
-    // once most keys were restored, the last few would pass this test and be dropped as deleted.
+    // We have missed too few writes for all these values to be deleted, so the peer has lost keys.
+    // Keep doubting it until it lacks none of our values. Otherwise the last few lost keys would
+    // pass this test, and we would drop them as deleted.
     if (absent.length > this.countMissed(history)) peer.doubtedSince ??= at.now
     if (peer.doubtedSince === undefined) {
       const old = absent
@@ -152,10 +152,9 @@ export class LongAbsence {
   private countMissed(history: ReplicaHistory): number {
     const { peers, state } = this.core
     const youngFrom = new Map<string, number>()
-    // A recent write normally cannot have removed a key without a trace, because its tombstone
-    // would still exist. So recent writes are not counted. The exception is when a store has
-    // evicted expired keys to make room, however recently they were written. The entry for
-    // `HORIZON_KEY` shows that.
+    // Leave out recent writes: if one of them had removed a key, its tombstone would still exist.
+    // That is not true once a store has evicted expired keys, because it evicts even recent ones.
+    // An entry for `HORIZON_KEY` shows that this has happened.
     if (state.entries.get(HORIZON_KEY) === undefined) {
       for (const { recent } of peers.all) {
         if (recent !== undefined && this.isYoung(recent)) {

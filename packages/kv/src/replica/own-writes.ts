@@ -26,10 +26,9 @@ export class OwnWrites {
   /** The sequence number of the last local write that can no longer be undone. */
   settledNumber = 0
   /**
-   * The sequence number of the last local write that replaced an old value (see `mayBeDeleted`). A
-   * peer may have deleted that value and forgotten the tombstone, and undoing the write would bring
-   * the value back. So a peer's history of received writes is not merged until this write is
-   * stored.
+   * The sequence number of the last local write that replaced an old value (see `mayBeDeleted`).
+   * Until that write is stored, a disk failure can bring the old value back. A peer may have
+   * deleted that value long ago, so `Comparisons.mergeHistory` waits for this write.
    */
   hidingNumber = 0
   undone = 0
@@ -78,8 +77,8 @@ export class OwnWrites {
   }
 
   /**
-   * Keeps a remote write that lost against an unstored local write. If the local write is undone,
-   * the latest such write takes over the key.
+   * Handles a remote write that lost against a local write that is not stored yet. The local write
+   * may still be undone. So we keep the latest loser, which then takes over the key.
    */
   keepRunnerUp(write: Write, time: number): 'known' | 'unsettled' {
     if (this.state.history.has(write.origin.id, write.number)) return 'known'

@@ -9,8 +9,8 @@ export class ReplicaPeer {
    */
   clockLead: number | undefined
   /**
-   * Our time when the peer last answered a status message promptly. A push that arrives later
-   * cannot have been sent much before that time.
+   * When the peer last answered a status message promptly, by the replica's time. Its messages were
+   * not delayed at that moment. So a push that arrives afterwards cannot be much older than this.
    */
   answeredMs = 0
   /**
@@ -23,10 +23,7 @@ export class ReplicaPeer {
    * ends while values are still being fetched, but this one stays set.
    */
   wasCaughtUpWith = false
-  /**
-   * How many of the peer's status messages in a row had a checksum of its entries that differed
-   * from ours.
-   */
+  /** Counts the peer's consecutive status messages whose checksum differed from ours. */
   differences = 0
   /**
    * When the next comparison with the peer may begin, and the current pause between comparisons.
@@ -54,8 +51,8 @@ export class ReplicaPeer {
   readonly reported = new Set<Write>()
   isReportComplete = false
   /**
-   * When we found that the peer lacks more of our keys than it can have deleted, so that it has
-   * probably lost some. Undefined if there is no such doubt.
+   * When we began to suspect that the peer has lost keys, or undefined if we do not. The suspicion
+   * arises if it lacks more of our keys than deletions can explain.
    */
   doubtedSince: number | undefined
   /**

@@ -12,8 +12,8 @@ import type { Write } from './write.ts'
  */
 const PUSH_MS = 5
 /**
- * The interval between pushes grows by `PUSH_MS` for each group of this many peers. With fewer
- * peers, a push waits only for the previous push to finish.
+ * Large clusters push less often. With 8 peers the interval is `PUSH_MS`, with 16 it is twice that,
+ * and so on. With fewer peers, a push waits only for the previous push to finish.
  */
 const PUSHES_AT_ONCE = 8
 const FORGOTTEN_AT_ONCE = 1_000
@@ -44,8 +44,8 @@ export class Pushes {
   }
 
   /**
-   * Whether the queue is half full, so that writes may soon be dropped from it before a peer has
-   * got them.
+   * Whether the queue is over half full. If it overflows, its writes are dropped without being
+   * pushed to the slow peers.
    */
   get isFallingBehind(): boolean {
     return this.writes.length > kvLimits.pushedWrites / 2
@@ -128,7 +128,8 @@ export class Pushes {
       const write = this.writes[place]
       const isSent = write.isHeld || this.confirmations.isAsked(write)
       const winner = write.isHeld ? undefined : this.foreignWinner(write, peer)
-      // The size estimate leaves out our origin's name, which a message contains only once.
+      // The estimate includes room for the origin's name in every write. Subtract that room,
+      // because a message contains our name only once.
       if (isSent) bytes += bytesWithoutLargeValue(write) - kvLimits.nameBytes
       if (winner !== undefined) bytes += bytesWithoutLargeValue(winner)
       if (collected.length > 0 && bytes > kvLimits.pushBytes) break

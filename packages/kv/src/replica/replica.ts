@@ -323,8 +323,8 @@ export class Replica {
   }
 
   /**
-   * Whether the time has not jumped recently. After a jump, no expired entries are removed for a
-   * while (a minute by default), since the jump may be a mistake.
+   * Whether the time has not jumped recently. A jump may be a mistake, so the regular cleanup of
+   * expired entries pauses after one (for a minute by default).
    */
   private get isSteady(): boolean {
     const { at, clock, settings } = this.core

@@ -115,9 +115,9 @@ export class ReplicaResponder {
       const lacking = [...entries.writesIn(leaf)].filter(({ digest }) => !unmatched.delete(digest))
       for (const write of lacking) {
         const { valueBytes } = write
-        // Skip a value that the requester has no room for. But if the requester has writes in this
-        // leaf of the hash tree that we do not hold (`unmatched`), send the value anyway. It may
-        // replace one of those writes, and then need no extra room.
+        // Skip a value that the requester has no room for. But a value needs no extra room if it
+        // replaces another one. That is possible if the requester has writes in this leaf that we
+        // lack (`unmatched`), so send the value in that case.
         if (valueBytes > roomLeft && unmatched.size === 0) {
           isWhole = false
           continue

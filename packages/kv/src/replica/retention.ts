@@ -3,10 +3,12 @@ import { Deadlines } from './deadlines.ts'
 import type { Write } from './write.ts'
 
 /**
- * The key that stores the expiry horizon: keys that expired up to that time have been forgotten to
- * make room. The horizon is the stamp of a delete of this key. As an ordinary tombstone it is
- * stored and replicated, by earlier releases too, and it lasts as long as the evicted tombstones
- * would have.
+ * A full store evicts the tombstones of expired keys, and other members need to know how far it
+ * got. That time is the expiry horizon. The store publishes it by deleting this key, with the
+ * horizon as the timestamp.
+ *
+ * The result is an ordinary tombstone, so earlier releases store and replicate it too. It lasts as
+ * long as the evicted tombstones would have.
  */
 export const HORIZON_KEY = '\0hearsay:expiry-horizon'
 
@@ -24,8 +26,8 @@ export class Retention {
    */
   horizon = 0
   /**
-   * This replica has needed room, and therefore evicts all tombstones that date from this time or
-   * earlier.
+   * Tombstones from this time or earlier are evicted. The time advances when the replica needs
+   * room.
    */
   private forgottenUntil = 0
   private readonly settings: KvSettings
@@ -101,17 +103,17 @@ export class Retention {
   }
 
   /**
-   * Whether this tombstone is old enough to be forgotten, or is behind the cutoff of an eviction.
-   * Given a write with a value, returns the result for a tombstone of the same age.
+   * Whether this tombstone should be gone by now, either because of its age or to make room. A
+   * write with a value is judged like a tombstone of the same age.
    */
   isForgotten(write: Write, time: number): boolean {
     return endOf(write) + this.settings.tombstoneLifeMs <= time || this.isForgottenEarly(write)
   }
 
   /**
-   * Whether the write dates from before the time up to which expired keys have been evicted
-   * (`horizon`). A later write of its key may then have expired and been evicted, leaving no
-   * tombstone.
+   * Whether this write may have been replaced without a trace. Expired keys are evicted up to the
+   * time `horizon`. So a write from before that time may have had a successor that expired and was
+   * evicted.
    */
   isBehindHorizon(write: Write, time: number): boolean {
     return write.ms <= this.horizon && time < this.horizon + this.settings.tombstoneLifeMs

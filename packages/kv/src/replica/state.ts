@@ -33,8 +33,8 @@ export type TakeOutcome =
   /** We have received this write before, and its key has been deleted since. */
   | 'deleted'
   /**
-   * The write arrived without its value, and an unstored local write of the key is newer. The local
-   * write may still be undone, and we would then need the value.
+   * The write arrived without its value, and lost against a local write that is not stored yet. We
+   * may still need the value, because the local write can be undone.
    */
   | 'unsettled'
   /** The write's stamp is more than ten years ahead. */
@@ -166,8 +166,8 @@ export class ReplicaState {
    */
   hasRoomToDelete(key: string): boolean {
     const current = this.entries.get(key)
-    // A delete of an expired key does need room. The key's present tombstone can be evicted at any
-    // time, but the tombstone of a delete cannot.
+    // Deleting an expired key does cost room. The expired entry can be evicted at any time, so its
+    // space counts as free. The delete's tombstone would have to stay.
     if (current !== undefined && (current.hasValue || current.isDelete)) return true
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key)
     return this.blindBytes + bytes <= (this.blindBytes + this.room) * BLIND_SHARE
@@ -206,13 +206,13 @@ export class ReplicaState {
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
-    // Ignore a tombstone that is old enough to be forgotten, and do not record it as received. We
-    // may still be sent the value that it replaced. That value can only be recognized as deleted
-    // while the delete counts as a write that we missed (see `long-absence.ts`).
+    // Ignore a tombstone that is old enough to be forgotten. Keep it out of the history too,
+    // because the value that it removed may still reach us. `LongAbsence` can drop that value only
+    // while we count this write as missed.
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
-    // If we have received this write before and its key has no value now, the write has been
-    // removed since. An older tombstone of the key does not change that, because the write came
-    // after it.
+    // The history may show that we received this write before. If its key has no value now,
+    // something has removed the write since. That is so even if the key has a tombstone, because
+    // that tombstone is older than the write.
     const isGone = current?.hasValue !== true && this.history.has(write.origin.id, write.number)
     if (!isOver && isGone && (this.mayBeDeleted(write, time) || this.isAhead(write, time)))
       return 'deleted'
@@ -227,13 +227,13 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
-    // The stored record does not say whether a delete removed a value. So count every loaded delete
-    // against the limit for deletes of keys that this member did not have (`BLIND_SHARE`).
+    // Deletes of absent keys have a limit of their own (`BLIND_SHARE`). A stored delete does not
+    // say whether its key was absent, so assume that it was.
     write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
-    // A stored entry without a value may have expired. Raise `discardedUntil` to its expiry time,
-    // because release 0.6 did not always record that time, and it shows whether the clock was
+    // This entry may be an expired value. Make sure that `discardedUntil` covers its expiry time,
+    // which release 0.6 did not always do. We need `discardedUntil` to notice that the clock was
     // ahead.
     else this.endValue(write)
   }
@@ -251,11 +251,12 @@ export class ReplicaState {
   }
 
   /**
-   * Repairs the state after our clock was ahead and made some entries expire or be forgotten too
-   * early. The other members do not know about this. We remove the entries that lost their value
-   * too early, so that peers send them again. We also rebuild our history of received writes from
-   * the remaining entries, so that a missing entry does not count as deleted, even if we wrote it
-   * ourselves.
+   * Repairs the damage from a clock that was ahead: values expired too early, and tombstones were
+   * forgotten too early. The other members do not know about this.
+   *
+   * We remove the entries that expired too early, so that peers send them again. But we could
+   * refuse them as deleted if our history still listed them, even our own writes. So we also
+   * rebuild the history from the remaining entries.
    */
   undoEarlyEnds(self: Origin, time: number): void {
     this.discardedUntil = 0
@@ -266,8 +267,8 @@ export class ReplicaState {
       const isVoid = isTooFarAhead(write, time)
       if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
-      // `discardedUntil` was reset above. Raise it again for the entries that remain expired,
-      // because our clock may still be ahead, and this repair must then run again.
+      // Our clock may still be ahead, so this repair may have to run again. `discardedUntil`
+      // triggers it, and was reset above. Raise it for each entry that stays expired.
       if (write.isHeld && !write.hasValue) this.endValue(write)
     }
     this.history.clear()
@@ -283,10 +284,11 @@ export class ReplicaState {
   }
 
   /**
-   * Called for an outdated value that a peer on 0.6 or earlier has sent. If the write that replaced
-   * the value may have expired and been evicted here, we have no tombstone to send, and that peer
-   * would keep the value for a day. So we create one: an already expired write with the smallest
-   * timestamp above the value's.
+   * Makes a peer on 0.6 or earlier drop an outdated value that it has sent us.
+   *
+   * The write that replaced the value may have expired and been evicted here. We then have no
+   * tombstone to send, and the peer would keep the value for a day. So we create one: a write that
+   * has already expired, stamped just after the value.
    */
   expireAgain(write: Write, time: number): void {
     const { key, keyBytes, stamp } = write
@@ -312,9 +314,9 @@ export class ReplicaState {
   }
 
   /**
-   * Applies a remote write that had lost against a local write, after that local write was undone.
-   * It is applied even if there is no room. Our history already lists it as received, so if a peer
-   * sent it again, we might refuse it as deleted.
+   * Applies a remote write after the local write that beat it was undone. This ignores the size
+   * limit, because there may be no second chance. Our history already lists the write, so we might
+   * refuse another copy as deleted.
    */
   reinstate(write: Write, time: number): void {
     const current = this.entries.get(write.key)
@@ -359,10 +361,7 @@ export class ReplicaState {
     return this.retention.isForgotten(write, time)
   }
 
-  /**
-   * Whether this value is so old that, if its key was deleted or has expired since, we may have
-   * forgotten the tombstone by now.
-   */
+  /** Whether this value is so old that we could have forgotten its deletion or expiry by now. */
   isOld(write: Write, time: number): boolean {
     return this.isForgotten(write, time) || this.retention.isBehindHorizon(write, time)
   }
@@ -376,9 +375,9 @@ export class ReplicaState {
   }
 
   /**
-   * Whether the timestamp is over an hour in the future. It then comes from a wrong clock, and says
-   * nothing about the value's real age. So the value may have been replaced by a write that expired
-   * long ago.
+   * Whether the timestamp is over an hour in the future (by default). It then comes from a wrong
+   * clock, and the value could be of any age. Callers treat it like an old value, whose successor
+   * may have expired long ago.
    */
   isAhead(write: Write, time: number): boolean {
     return write.ms > time + leastTombstoneLifeMs(this.settings)
@@ -395,8 +394,8 @@ export class ReplicaState {
   }
 
   /**
-   * Marks the store as full if the loaded entries exceed `maxBytes`. All stored entries are loaded,
-   * even if the limit has been lowered.
+   * Marks the store as full if the loaded entries exceed `maxBytes`. That happens after the limit
+   * was lowered, because loading ignores the limit.
    */
   checkLimit(): void {
     if (this.bytes > this.settings.maxBytes && this.room === 0) this.refuse(1, undefined)
@@ -455,9 +454,9 @@ export class ReplicaState {
   }
 
   /**
-   * Drops the value of an expired write, and records its expiry time in `discardedUntil`. All
-   * expiry must go through here, so that we can detect and undo it if the clock turns out to have
-   * been ahead.
+   * Drops the value of an expired write, and raises `discardedUntil` to its expiry time. All expiry
+   * must go through here. If the clock was ahead, `discardedUntil` later reveals that and triggers
+   * `undoEarlyEnds`.
    */
   private endValue(write: Write): void {
     this.discardedUntil = Math.max(this.discardedUntil, write.expiresAt)

@@ -10,8 +10,8 @@ import type { ReplicaPeer } from './peers.ts'
 const ANNOUNCE_MS = 5_000
 const ANNOUNCED_AT_ONCE = 3
 /**
- * The maximum number of peers that we ask for a status in one periodic round (`ROUND_MS`) because
- * they may hold writes that we lack.
+ * In each round (`ROUND_MS`), we request a status from peers that may have writes that we lack.
+ * This is the maximum number of such requests per round.
  */
 const ASKED_AT_ONCE = 8
 /**
@@ -23,10 +23,11 @@ const ROUNDS_AFTER_CHANGE = 5
 const MOST_CLOCK_DELAY_MS = 1_000
 
 /**
- * Members regularly send each other a status, with the sum of their hash tree and the time of their
- * clock. If two members' sums differ twice in a row, they start a comparison. A single difference
- * may only mean that a write is in transit, so it starts a comparison only with a peer that we have
- * not caught up with.
+ * Detects when a peer's entries differ from ours. Members regularly send each other a status with a
+ * checksum of their entries and their current time.
+ *
+ * One mismatch may only mean that a write is in transit. So we normally start a comparison after
+ * two in a row. If we have not caught up with the peer yet, one is enough.
  */
 export class Statuses {
   private readonly core: ReplicaCore
@@ -89,9 +90,8 @@ export class Statuses {
         const isHistoryNews = status.historySum !== state.history.sum
         if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
       }
-      // Set `isCaughtUpWith` only after the calls of `begin` above. While it is false, `begin` does
-      // not wait for the usual interval, so a new member requests the peer's history of received
-      // writes at once. That matters because the peer may be about to leave.
+      // This must come after the calls of `begin` above, which skip their usual wait while the flag
+      // is false. A new member then requests the peer's history at once, before the peer can leave.
       peer.isCaughtUpWith = true
       if (status.sum !== 0) state.caughtUpAt = this.core.time
       return

@@ -195,9 +195,9 @@ export class Write implements WriteFields, Stamp {
   }
 
   /**
-   * Whether this write wins against another write of the same key. The later stamp wins, and then
-   * the greater origin id. If both are equal, the two are the same write, and differ only if the
-   * expiry time of one was forged. The one that expires later then wins.
+   * Whether this write wins against another write of the same key. The later stamp wins, and the
+   * greater origin id breaks a tie. If those are equal too, these are two copies of one write. A
+   * forged copy can have a different expiry time, and then the later expiry wins.
    */
   isLaterThan(other: Write): boolean {
     const order = this.ms - other.ms || this.counter - other.counter

@@ -29,8 +29,8 @@ const SCAN_BYTES = 1_048_576
 const SCAN_RECORDS = 1_000
 
 /**
- * Opens the LevelDB at this path, and by default creates it if necessary. LevelDB's lock belongs to
- * an open file, so the kernel releases the lock however the process exits.
+ * Opens the LevelDB at this path, and by default creates it if necessary. LevelDB uses a file lock
+ * of the operating system, which is released however the process exits.
  * @param checksTables false skips the verification of the table files, if they have been verified
  * before
  * @throws KvError if another process uses the database, or if the operating system reports an
@@ -84,9 +84,10 @@ export async function openDatabase(
 
 /**
  * Whether the database opens without these tables, which proves that it does not use them. The
- * attempt runs on a directory of hard links, so the database itself stays unchanged. But LevelDB
- * may overwrite an unfinished table through its link, so no other process may have the database
- * open.
+ * trial runs on a directory of hard links, to leave the real database alone.
+ *
+ * No other process may have the database open. The trial could otherwise overwrite a table that is
+ * still being written, because both links lead to the same file.
  */
 async function opensWithout(path: string, tables: readonly string[]): Promise<boolean> {
   const links = `${snapshotPath(path)}-trial`

@@ -25,7 +25,10 @@ export async function readElsewhere(path: string, entries?: CheckedEntries): Pro
   )
 }
 
-/** Keeps other processes from opening the database, by opening an empty one with the same lock file. */
+/**
+ * Runs `work` while no other process can open the database. To hold the lock, this opens an empty
+ * database that shares the real one's lock file.
+ */
 export function whileLocked<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
   return withLinks(path, ['LOCK'], work)
 }

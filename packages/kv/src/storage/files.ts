@@ -15,9 +15,9 @@ export function confirmedPath(path: string): string {
 }
 
 /**
- * A database that is open for writing. Every write also updates the ledger (a count and checksum of
- * all records) and the witness (a file with the number of the last batch), so that the next start
- * can detect lost records.
+ * A database that is open for writing. Two records let the next start detect lost data. `write`
+ * updates the ledger, a count and checksum of all records. `confirm` updates the witness, a file
+ * with the number of the last batch.
  */
 export class Files implements AsyncDisposable {
   database: Database

@@ -26,7 +26,6 @@ export async function markFormat(directory: string): Promise<void> {
   try {
     await writeFile(join(directory, 'format'), `${FORMAT}\n`, { mode: 0o600 })
   } catch {
-    // A directory without the file `format` still opens, so the next start can try to write it
-    // again.
+    // Ignore the error. The directory also opens without this file, and the next start tries again.
   }
 }

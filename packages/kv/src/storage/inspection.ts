@@ -19,12 +19,12 @@ export interface Inspection {
 }
 
 /**
- * Reads all records to detect damage. Their count and checksums must match the totals stored with
- * the last batch (the ledger), and that batch must not be older than the last confirmed one.
- * @param confirmed the number of the last batch according to the witness, a file outside the
- * database, or undefined if that file is damaged
+ * Reads all records to detect damage. Each batch stores the count and checksum of all records (the
+ * ledger), and the records must match it. A separate file has the number of the last batch, which
+ * reveals whether the newest batches were lost.
+ * @param confirmed the number in that file, or undefined if the file is damaged
  * @param entries receives the intact entries
- * @throws KvError if a later version of hearsay has written the files
+ * @throws KvError if a later version of hearsay has written the files, or if memory runs out
  */
 export async function inspect(
   database: Database,

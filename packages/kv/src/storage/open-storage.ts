@@ -24,8 +24,8 @@ import { readConfirmed } from './witness.ts'
  *
  * Reads and checks all records before it resolves. Damaged files do not make it fail: see
  * `Storage.damage`. Neither does a full or read-only disk: you can then read all records, and writes
- * are refused until the disk works again. It does fail if both happen together, since the damaged
- * files cannot be rebuilt then.
+ * are refused until the disk works again. But it fails if the files on such a disk are damaged,
+ * because it cannot rebuild them there.
  *
  * Pass the storage to `openNativeStore` or `openGoExampleStore`. Closing the store closes it too.
  *
