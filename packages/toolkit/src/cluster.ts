@@ -209,8 +209,8 @@ export class Cluster implements AsyncDisposable {
   /**
    * Lets you run something only once: the first process that claims the key gets true, and all
    * others get false until `ttlMs` has passed. The call waits while the cluster cannot determine a
-   * winner. In a long partition each side can get true once, unless `minimum` or a coordinator
-   * prevents it.
+   * winner, and returns false if that takes longer than `timeoutMs`. In a long partition each side
+   * can get true once, unless `minimum` or a coordinator prevents it.
    * @throws HearsayError ERR_NAME, ERR_CONFIG
    */
   claim(key: string, options: ClaimOptions): Promise<boolean> {

@@ -34,7 +34,10 @@ export class HearsayPubSub extends PubSub {
     await Promise.all([sent, publishLocally()])
   }
 
-  /** Resolves once every later publish, on any server, will reach the listener. */
+  /**
+   * Resolves once every later publish, on any server, will reach the listener. Like `Topic.ready`,
+   * it waits only briefly for a server that does not answer.
+   */
   override async subscribe(...given: Parameters<PubSub['subscribe']>): Promise<number> {
     const [id] = await Promise.all([super.subscribe(...given), this.relay.ready()])
     return id
