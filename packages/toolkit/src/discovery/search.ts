@@ -45,10 +45,10 @@ const LOOKUP_TIMEOUT_MS = 10_000
  */
 const SUGGESTED_MS = 1_000
 /**
- * How long after startup a failing source can delay joining, even though another source lists every
- * process. The failing source may list an agent that has the only copy of the maps. The time allows
- * a DNS resolver to retry a lost query after 5 s. We always wait for each source's first lookup and
- * join attempts, even if they take longer.
+ * If one source lists every process, dead addresses from other sources should not delay joining.
+ * But those sources may list an agent that has the only copy of the maps. So we wait for them until
+ * this long after startup, which lets a DNS resolver retry a lost query after 5 s. We always wait
+ * for their first lookup and join attempts, even if those take longer.
  */
 const REDUNDANT_MS = 6_000
 /**
@@ -81,12 +81,13 @@ interface Poll {
   /** The time at which the lookup for the result in `round` began. */
   roundAt: number
   /**
-   * When non-loopback addresses began to refuse connections. A round without such a refusal clears
-   * this time, and so does an inconclusive round (see `isConclusive`).
+   * When non-loopback addresses began to refuse connections. It is cleared as soon as none refuses,
+   * or a lookup or join attempt has no definite result (see `isConclusive`).
    */
   refusedSince?: number | undefined
   /**
-   * The start time of the latest round that reached all listed addresses, apart from loopback ones.
+   * The start time of the latest lookup after which we reached every listed address. Loopback
+   * addresses are ignored.
    */
   reachedAllAt?: number
   isWaiting?: boolean

@@ -29,9 +29,9 @@ export function keyOf(session: SessionId, txnNumber: unknown): string {
 }
 
 /**
- * Records the transactions that call `fence`, and ends those that stay idle after their lease was
- * lost. Both happen in the background. If either fails, the server's own time limit still ends the
- * transaction.
+ * Records the transactions that call `fence`, and ends those that stay idle after their lease has
+ * expired or gone to a new holder. Both happen in the background. If either fails, the server's own
+ * time limit still ends the transaction.
  */
 export class FencedTransactions {
   readonly id = randomUUID()

@@ -149,8 +149,8 @@ async function checkTransaction(
 /**
  * Checks that `fence` was called in an open transaction, using one of hearsay's own connections.
  * `fence` has written a row to hearsay_fences, and has then read the lease at `readAt`. A commit
- * would have unlocked that row. So if the row is still locked, both statements ran in a transaction
- * that is still open.
+ * would have unlocked that row. So if the row is still locked, and was not rewritten after
+ * `readAt`, both statements ran in a transaction that is still open.
  */
 async function checkFromOutside(
   database: Database,

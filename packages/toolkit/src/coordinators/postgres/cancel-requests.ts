@@ -12,7 +12,7 @@ const KEEP_ALIVE_MS = 10_000
 
 /**
  * A pg client, with the internals needed to send a cancel request. We avoid pg's own `cancel`,
- * because it does not report when it is done, and its errors cannot be caught.
+ * because it does not report when it is done, and leaves connection errors unhandled.
  */
 export interface CancellableClient extends Omit<Client, 'connection'> {
   readonly processID: number

@@ -26,9 +26,10 @@ export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
  * `leaseMs`. Without this limit, heartbeats would keep it open, and it would block its released
  * lease forever.
  *
- * A forgotten transaction gets heartbeats with the text `FORGOTTEN`. A process that wants one of
- * its leases may end it, once that lease has been over for equally long. When that is true of all
- * its leases, the heartbeats stop and the server's timeout ends the transaction.
+ * A forgotten transaction gets heartbeats with the text `FORGOTTEN`. Once one of its leases has
+ * also been over for this long, a process that wants that lease may end the transaction. Once all
+ * its leases have been over for this long, the heartbeats stop, and the server's timeout ends the
+ * transaction.
  */
 export const FORGOTTEN_LEASES = 8
 export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`

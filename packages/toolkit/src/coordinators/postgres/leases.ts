@@ -30,8 +30,9 @@ const CLOCK_TOKEN = '(extract(epoch FROM clock_timestamp()) * 1e6)::bigint'
 // the lock that `fence` holds, so we first lock each existing row FOR UPDATE. We skip rows that we
 // cannot lock, and rows that appear during the statement.
 //
-// If any request fails, the result also lists the expired or released leases, without a token. A
-// fenced transaction may be blocking them, so the caller checks for one.
+// If any lease is not granted, the result also lists the requested leases that were expired or
+// released. Those rows have no token. A fenced transaction may be blocking them, so the caller
+// checks for one.
 function acquireSql(schema: string): string {
   const tokenOf = (key: string): string =>
     `SELECT token FROM ${schema}.hearsay_leases WHERE (app, name) = (${key})`

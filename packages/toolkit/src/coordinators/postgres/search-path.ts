@@ -33,8 +33,9 @@ export interface Candidates {
   /** The names of the schemas to try, in this order. */
   readonly names: readonly string[]
   /**
-   * The schema that we passed over because only a SET search path leads to it. We warn about it.
-   * Undefined if the application already has rows in the default schema.
+   * The schema of the session's search path, if SET has changed that path and we prefer the default
+   * schema. It is used for a warning. Undefined if the application already has rows in the default
+   * schema.
    */
   readonly passedOver?: string | undefined
 }

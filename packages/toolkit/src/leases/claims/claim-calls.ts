@@ -50,9 +50,9 @@ export class ClaimCalls {
   }
 
   /**
-   * Resolves with whether any process has recently tried to claim the key. If so, the job is not
-   * skipped silently: that process either runs it, finds the key taken, or logs a warning. Calls
-   * that a process makes while it is leaving do not count.
+   * Resolves with whether any process has recently tried to claim the key. If so, the job that the
+   * key guards is not skipped silently. That process either runs the job, finds the key taken, or
+   * logs a warning. Calls that a process makes while it is leaving do not count.
    */
   async isCalledAnywhere(key: string, timeoutMs: number): Promise<boolean> {
     const { node } = this

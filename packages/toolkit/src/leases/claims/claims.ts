@@ -30,9 +30,9 @@ export interface ClaimOptions {
 export interface ClaimStats {
   readonly won: number
   /**
-   * The number of calls that lost because another call held the key. A leaving process does not
-   * compete for keys, so its calls also count as lost if an earlier call here, or a call in another
-   * process, has tried to claim the key.
+   * The number of calls that lost because another call held the key. A call in a leaving process
+   * never wins. It counts as lost if another call has tried to claim the key, either in another
+   * process or earlier in this one.
    */
   readonly lost: number
   /**

@@ -77,6 +77,7 @@ export class Backend implements Feature {
   /**
    * After a failed store call, this process stays out of the peers' lock queues until this time.
    * Otherwise a hanging coordinator would make it hold up all other waiters whenever its turn came.
+   * The pause is twice as long as the failed call, and at most twice `ATTEMPT_MS`.
    */
   private skipsTurnsUntil = Number.NEGATIVE_INFINITY
   /**
@@ -211,9 +212,9 @@ export class Backend implements Feature {
     const { view, self, minimum } = this.node
     const hasJoined = view.statusOf(self.name)?.rank !== undefined
     const { isUnsure, hasResolved } = this.joining
-    // A process normally has to finish joining before it can win anything. That is unnecessary if
-    // every process uses the coordinator. It then waits only until `joinCluster` resolves, which
-    // gives it time to meet the reachable members.
+    // A process normally has to finish joining before it can win a claim or lease. If every process
+    // uses the coordinator, this process only waits until `joinCluster` resolves. That gives it
+    // time to meet the reachable members.
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)

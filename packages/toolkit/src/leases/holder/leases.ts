@@ -18,8 +18,9 @@ const TICK_MS = 250
  */
 const STEP_MS = 2_500
 /**
- * With a long lease, a holder may block the event loop for this fraction of the lease, instead of
- * only `STEP_MS`. See `longestStepMs` for which lease length counts.
+ * A holder may block the event loop for this fraction of its lease, or for `STEP_MS` if that is
+ * longer. If the `leaseMs` option is shorter than the store's lease, the fraction applies to the
+ * option.
  */
 const STEP_SHARE = 0.4
 

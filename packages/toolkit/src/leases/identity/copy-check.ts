@@ -66,8 +66,8 @@ export class CopyCheck {
   private due: { readonly instance: string | undefined; readonly at: number } | undefined
   private running: Promise<void> | undefined
   /**
-   * New claims and leases wait for this promise while the first check runs. It does not wait longer
-   * than `PATIENCE_MS` for the other process to answer.
+   * New claims and leases wait for this promise during the first store check. If the other process
+   * is slow to answer, the promise resolves after `PATIENCE_MS` without the result.
    */
   private awaited: Promise<unknown> | undefined
   private hasAsked = false

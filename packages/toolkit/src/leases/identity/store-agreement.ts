@@ -118,8 +118,8 @@ export class StoreAgreement {
     // `isEstablished` (every process uses the coordinator) at any moment.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
     // If we reach fewer than `minimum` processes, the network may be split. A process without the
-    // coordinator could then start on the other side, unseen by us. Its peers would clear
-    // `isEstablished` in the record, so we read the record on every tick.
+    // coordinator could then start on the other side. The processes that see it would clear
+    // `isEstablished` in the record. Read the record on every tick, so that we notice that quickly.
     const isDue = isAwaited || !reachesMinimum(this.node)
     const intervalMs = this.otherStoreUsers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
     if (!isStarted || (!isDue && clock.now() < this.readAt + intervalMs)) return
@@ -145,8 +145,8 @@ export class StoreAgreement {
   }
 
   /**
-   * Checks that this process has not had to give way to processes with a different store.
-   * @throws OtherStoreError if it has had to at any time in the last `periodMs`
+   * Checks that no store conflict has recently barred this process from winning claims and leases.
+   * @throws OtherStoreError if it was barred at any time in the last `periodMs`
    */
   check(periodMs: number): void {
     if (this.own?.yields) throw new OtherStoreError(this.describe(this.own))
@@ -252,9 +252,11 @@ export class StoreAgreement {
 
   /**
    * Returns the members that gossip a different store, but whose full announcement has not arrived.
-   * Such a member may already be winning claims and leases at its store. We do not know its age, so
-   * we rank it after all processes that have joined. This process therefore gives way to it only if
-   * it has not joined yet, or is already giving way (`yields`).
+   * Such a member may already be winning claims and leases at its store.
+   *
+   * We do not know its age, so we treat it as the youngest process that has joined. Its store then
+   * takes precedence over ours only if we have not joined yet, or have already lost a store
+   * conflict (`yields`).
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node
@@ -266,25 +268,27 @@ export class StoreAgreement {
   }
 
   /**
-   * Chooses the processes with which we check that our database is not a copy of theirs, such as a
-   * restored snapshot. We normally choose those that `byPrecedence` sorts before us, usually the
-   * older ones. If C checks with B, and B checks with A, all three are known to share A's database.
+   * Chooses the processes whose database we compare with ours. The comparison detects that one
+   * database is a copy of the other, such as a restored snapshot.
+   *
+   * We normally choose the processes that `byPrecedence` sorts before us, usually the older ones.
+   * If C compares with B, and B with A, all three are known to share A's database.
    */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
     const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
-    // Version 0.3 cannot detect a copied store, and so never gives way. This process must therefore
-    // run the check, and give way if the stores differ. The check watches for the 0.3 process to
-    // renew its row in our store's process list, so it works only until that process leaves.
+    // Version 0.3 cannot detect a copied store. So this process must run the check, and stop
+    // winning claims and leases if the stores differ. The check waits for the 0.3 process to renew
+    // its row in our store's process list. That works only until the 0.3 process leaves.
     const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
     const isWatched =
       older !== undefined &&
       older.location !== self.location &&
       this.registry.listedUntil !== undefined &&
       this.node.view.active.some(({ name }) => name === older.name)
-    // The process that runs the check is the one that gives way if it finds a copy. If we have
-    // moved to another database server, that process should be ours. So we check with the processes
-    // that stayed on the former server, even if they are younger.
+    // When a check finds a copy, the process that ran the check stops winning claims and leases. If
+    // we have moved to another database server, we should be the one to stop. So we compare with
+    // the processes that stayed on the former server, even if they are younger.
     const hasStayed = ({ server, yields }: Announcer): boolean =>
       !yields && server !== undefined && server === this.formerServer
     const ahead = [

@@ -28,9 +28,9 @@ import {
  * The maximum lease length while processes of version 0.2 run. Each lease then needs its own
  * renewal requests, so renewals should be rare.
  *
- * Oddly, a slightly shorter lease is renewed less often. The default lease (6 s) is renewed several
- * times a second, in order to survive a blocked event loop. For a lease this short,
- * `renewalIntervalMs` gives up on that, and renews after a quarter of the lease.
+ * The default lease (6 s) is renewed several times a second, in order to survive a blocked event
+ * loop. A lease of 5.6 s is too short to survive that anyway, so `renewalIntervalMs` renews it only
+ * after a quarter of its length.
  */
 const TERM_MS = 5_600
 const TIMEOUT = { timeoutMs: 1_500 }

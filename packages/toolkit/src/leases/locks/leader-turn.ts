@@ -11,8 +11,8 @@ import type { PollingPlaces } from './polling-places.ts'
  */
 const KEEP_MS = 1_000
 /**
- * The pause before we queue at the leader again, after a turn in which we did not get the lock. It
- * ends early if another waiter moves in `PollingPlaces`.
+ * The pause before we rejoin the leader's queue, after a turn in which we did not get the lock. The
+ * pause ends early if another waiter's position in the polling order changes.
  */
 const PAUSE_MS = 500
 

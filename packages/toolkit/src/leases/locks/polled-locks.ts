@@ -96,9 +96,9 @@ export class PolledLocks implements LockOrder {
     const turn = new LeaderTurn({ clock: node.clock, backend, peers }, request, places)
     request.interrupt = () => places.turn.notify()
     try {
-      // Two calls in one process must never overlap, so wait for the previous call's work to end.
-      // If some processes run without the coordinator, we can already join their queue (see
-      // `LeaderTurn`).
+      // Two calls for the same lock must never overlap in one process, so wait for the previous
+      // call's work to end. If some processes run without the coordinator, we can already join
+      // their queue (see `LeaderTurn`).
       while (places.isWorking) {
         turn.join()
         await places.turn.wait(BEHIND_POLL_MS)

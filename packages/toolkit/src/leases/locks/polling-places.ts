@@ -25,8 +25,9 @@ export class PollingPlaces {
   private readonly node: ClusterNode
   private readonly name: string
   /**
-   * The queue position of each other process's first waiting `lock` call, by member name. The
-   * holder has position 0. `lastPlaces` has the position of each process's latest call.
+   * The queue position of each other process's first waiting `lock` call, by member name. A holder
+   * announces position 0 while others wait. `lastPlaces` has the position of each process's latest
+   * call.
    */
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
@@ -85,7 +86,7 @@ export class PollingPlaces {
     return this.lastPlace
   }
 
-  /** Moves this process to the place of its next `lock` call, when that call starts to poll. */
+  /** Sets this process's queue position to that of its next `lock` call, which is about to poll. */
   advanceTo(place: number): void {
     this.place = place
     this.isHeld = false
@@ -147,9 +148,9 @@ export class PollingPlaces {
 
   private publish(): void {
     const { node, name, lastPlace, isAnnounced } = this
-    // Waiters need to tell a long queue from a stalled one. But consecutive calls of one process
-    // may share a place, so the queue would not seem to move. The holder therefore announces place
-    // 0 while others wait, which makes each of its turns visible.
+    // Waiters watch the announced queue positions, to tell a long queue from a stalled one. But
+    // consecutive calls of one process may share a position, so the queue would seem stalled. The
+    // holder therefore announces 0 while others wait. Its position then changes with every call.
     const place = this.isHeld && this.places.size > 0 ? 0 : this.place
     node.state.set(PLACE + name, isAnnounced ? place : undefined)
     node.state.set(LAST_PLACE + name, isAnnounced && lastPlace > place ? lastPlace : undefined)

@@ -89,10 +89,11 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Whether this joining process has the claims, and so may report ready. Once it is ready, a
-   * deploy may stop the old processes. So it first copies the leader's claims, unless no leader is
-   * reachable. If it is due to become an acceptor (a voting process), it also waits up to
-   * `CHANGE_MS` for that.
+   * Whether this joining process may report ready. A deploy may then stop the old processes, so
+   * this process must first copy the leader's claims. It skips that if no leader is reachable.
+   *
+   * If we expect this process to become an acceptor (a voting process), it also waits up to
+   * `CHANGE_MS` for that role.
    */
   private isSynced(): boolean {
     const { driver } = this
