@@ -250,8 +250,9 @@ export class PeerStore implements LeaseStore {
     const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
       new Promise((resolve) => {
         settle = resolve
-        // Work that starts now may block the event loop repeatedly. So delay its start until the
-        // end of this turn, which lets us send a renewal between its first and second block.
+        // The work may block the event loop repeatedly. Started in the middle of a turn, it could
+        // block twice before any timer runs. So start it at the end of this turn, which leaves room
+        // for a renewal between its first and second block.
         //
         // Do not delay an old grant, though. It has probably waited through one block already, and
         // might not survive another.
@@ -268,9 +269,10 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'full') throw new Error('The acceptors have no room for more leases.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
-      // While the request was in flight, we may have learned that the others switched to a
+      // While the request was in flight, we may have learned that the other processes switched to a
       // coordinator during a network split. One of them may hold the same lease at that
-      // coordinator. In that case, check the gate again before using the grant.
+      // coordinator. So before using the grant, check again whether this process must wait for such
+      // leases.
       const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
       const obstacle = isBack ? this.gate?.obstacle : undefined
       if (obstacle !== undefined) this.giveUp(ticket)

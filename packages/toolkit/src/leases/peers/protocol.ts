@@ -24,16 +24,17 @@ export const ANNOUNCEMENT = 'lease-leader'
 export const MERGED = 'lease-merged'
 
 /**
- * The member state entry in which a new process lists the members that it has had no link to yet.
- * Those members could not renew their leases with the new process. So if they renew with a process
- * that is leaving, that process keeps voting for now. See `BusyHolders`.
+ * The member state entry in which a new process lists the members that it has not connected to yet.
+ * Lease holders renew by contacting the voting processes, so they need a link to each new voter. A
+ * leaving voter reads this list, and keeps voting while one of its lease holders is on it. See
+ * `BusyHolders`.
  */
 export const UNLINKED = 'unlinked'
 
 /**
- * The member state entry in which a leaving process asks not to be replaced yet in the vote on
- * leases. It is set while some lease holder has no link to a possible replacement. See
- * `BusyHolders`.
+ * The member state entry in which a leaving process announces that it still votes on leases, and
+ * should not be replaced yet. It does so while a lease holder has not connected to a process that
+ * could replace it. That holder might otherwise be unable to renew. See `BusyHolders`.
  */
 export const STAYS = 'acceptor-stays'
 
@@ -61,8 +62,8 @@ export const NEWCOMER_WAIT = 'newcomer-wait'
  * have failed may be on the other side of a network split. It can then keep its leases at the
  * coordinator for any length of time, so every later newcomer has to wait too.
  *
- * Only processes with a coordinator and a `minimum` above 1 set this entry, and they copy it from
- * each other.
+ * Only processes with a coordinator and a `minimum` above 1 set this entry. They set it once a
+ * member has failed, and copy it from each other.
  */
 export const SPLIT_WAIT = 'split-wait'
 
@@ -81,9 +82,9 @@ export const MISSED_CLAIMS = 'missed-claims:'
 export const PLACE = 'lock:'
 
 /**
- * Like `PLACE`, but the value is the place of the process's last waiting call. The entry is only
- * set if that call is further back in the queue than `PLACE` says. Releases before 0.5 neither set
- * nor read it.
+ * The prefix of the entry with the queue position of a process's last waiting call for a lock. The
+ * entry is only set if that position is greater than the one in the process's `PLACE` entry.
+ * Releases before 0.5 neither set nor read it.
  */
 export const LAST_PLACE = 'lock-last:'
 

@@ -61,9 +61,9 @@ export class Singleton {
   /** Whether the previous holder crashed. Undefined until this process has seen a holder. */
   private followsCrash: boolean | undefined
   /**
-   * Whether this process is waiting for a holder that stopped gracefully to release the lease. It
-   * then keeps asking the store, even if another process becomes the preferred successor.
-   * `noteRefusal` explains why.
+   * True if the previous holder stopped gracefully, but the store has still refused us the lease.
+   * This process then keeps asking, even if a younger process joins and becomes the preferred
+   * successor. Otherwise each of the two could wait for the other (see `noteRefusal`).
    */
   private awaitsRelease = false
 
@@ -245,8 +245,9 @@ export class Singleton {
   }
 
   /**
-   * The reason why the singleton must not run here even with a valid lease, or undefined. A process
-   * still counts towards `minimum` if its event loop is blocked or its failure is unconfirmed.
+   * The reason why the singleton must not run here even with a valid lease, or undefined. One
+   * reason is that fewer than `minimum` processes are present. That count includes processes whose
+   * event loop is blocked or whose failure is unconfirmed.
    */
   private get conflict(): string | undefined {
     const { view, minimum, phase } = this.node

@@ -3,9 +3,9 @@ export interface LeaseRequest {
   /** Any string of up to 300 bytes. Claims and leases never use the same name. */
   readonly name: string
   /**
-   * Identifies one call in one process. A retry after an unknown outcome uses the same holder. For
-   * a lease, such a retry only cleans up: if it is granted, the caller releases the lease without
-   * running any work.
+   * Identifies one call in one process. If the outcome of a request is unknown, the retry uses the
+   * same holder. A lease request is retried only to free a lease that it may have won. So if that
+   * retry is granted, the caller releases the lease without running any work.
    */
   readonly holder: string
 }

@@ -38,10 +38,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     await agreement?.verify()
     agreement?.check(request.ageMs)
     const calledAt = node.clock.now() - request.ageMs
-    // A call must lose to any claim that was valid when the application made the call. Only the
-    // peers may know such a claim, because claims that have expired since are not copied to the
-    // coordinator. So if the peers' vote was in use at the time of the call, ask them even if the
-    // switch is over by now.
+    // A call must be refused if another claim was valid when the application made the call. That
+    // claim may have been won by the peers' vote, and have expired since. The coordinator may not
+    // know it, because expired claims are not copied there. So ask the peers too if their vote was
+    // in use at the time of the call.
     const wasSwitching = this.switch.asksPeers || calledAt <= this.switch.machine.askedPeersAt
     if (!(await coordinator.claim(request, signal))) return false
     if (!wasSwitching && !this.switch.asksPeers) return true
@@ -54,9 +54,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<(Grant | undefined)[]> {
     const { agreement, coordinator, peers } = this.parts
     await agreement?.verify()
-    // Throw if we were in conflict with processes that use a different store, at any time within
-    // the last lease length. Even if those processes are gone from the cluster, their leases in
-    // that store may still be valid.
+    // Throw if this process had to give way to processes with a different store during the last
+    // lease length. Those processes may be gone from the cluster, but their leases in that store
+    // may still be valid.
     agreement?.check(coordinator.leaseMs)
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)

@@ -26,8 +26,8 @@ export const STATES = {
    */
   registering: { asksPeers: true, reports: 'switching' },
   /**
-   * The peers know all of this process's leases, so processes without the coordinator need not wait
-   * for it. Only in this state does it tell them so, by gossiping `harmless`.
+   * This process holds all of its leases at the peers too, so processes without the coordinator
+   * need not wait for those leases. It announces this (`StoreUse.harmless`) only in this state.
    */
   registered: { asksPeers: true, reports: 'switching' },
   /**
@@ -131,12 +131,13 @@ export const TRANSITIONS: readonly Transition[] = [
   // treats a cleared flag as a sign that processes without the coordinator have appeared, and can
   // end our leases. But the flag is also false in a new record, where it means no such thing.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
-  // In a network split, processes without the coordinator may be winning our names on the other
-  // side. We cannot see them, but a process that does clears `isEstablished` in the coordinator's
-  // record. While cut off, we read that record every second.
+  // During a network split, processes without the coordinator may start on the other side and take
+  // the leases that we hold. We cannot see them. But a process on their side that has the
+  // coordinator clears `isEstablished` in the coordinator's record. While cut off, we read that
+  // record every second.
   //
-  // If the flag is cleared, ask the peers too. Our side has fewer than `minimum` processes, so its
-  // vote renews nothing and our leases end.
+  // If the flag is cleared, require the peers' vote too. Our side has fewer than `minimum`
+  // processes, so the vote renews nothing and our leases end.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]

@@ -13,8 +13,9 @@ import { type Report, UnregisteredMembers } from './unregistered.ts'
  */
 const ASSUMED_LEASE_MS = 15_000
 /**
- * The time allowed for a cut-off member to notice that processes without the coordinator have
- * appeared. It learns of them by reading the coordinator's record.
+ * How long a member on the other side of a network split needs to notice that processes without a
+ * coordinator have started. Gossip cannot reach that member, so it finds out by polling its
+ * coordinator.
  */
 const NOTICE_MS = 3_000
 /** How long a gossip announcement needs to reach every connected member. */
@@ -108,8 +109,9 @@ export class PeersGate implements Gate {
     state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
       if (id !== MISSED_CLAIMS + self.name) return
       // A report of missed claims stops this process from winning any more claims. It is meant for
-      // a process that returns from a network split, so ignore it just after startup. Otherwise it
-      // would stop every new process in a deploy that removes the coordinator.
+      // a process that returns from a network split, so ignore it just after startup. Every new
+      // process has missed the coordinator's claims, and a deploy that removes the coordinator must
+      // still work.
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })

@@ -46,9 +46,11 @@ export function chooseAcceptors(
   fill(count, staying, (peer) => isWanted(peer) && isAlone(peer))
   fill(count, staying, isWanted)
   // If the leader is the only acceptor so far, add a lease holder, even one that often blocks its
-  // event loop. Should the leader fail, that holder can then renew with its own vote. Otherwise it
-  // would need a new epoch first, and a busy process cannot start one before its lease expires.
-  // Skip a holder whose blocks are so long that it loses its leases anyway. Adding it would only
+  // event loop. As one of two acceptors, the holder can renew with its own vote if the leader
+  // fails. Otherwise it would need a new epoch first, which takes a busy process longer than its
+  // lease lasts.
+  //
+  // Skip a holder that blocks for so long that it loses its leases anyway. Adding it would only
   // delay their expiry.
   fill(2, staying, (peer) => isFit(peer) && liveness.stepsFit(peer.id, leaseLeftMs(peer.id)))
   fill(minimum, living, isFit)

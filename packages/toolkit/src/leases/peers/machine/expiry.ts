@@ -25,9 +25,9 @@ export class Expiry {
   private readonly table: LeaseTable
   private readonly expire: (owner: string) => void
   /**
-   * What the other acceptors have reported about holders whose leases have expired at the leader.
-   * Maps a holder's id and an acceptor's id to the latest period in which the leases were expired
-   * there.
+   * The other acceptors' replies about holders whose leases have expired at the leader. The outer
+   * key is the holder's id, and the inner key is the acceptor's id. The value is the latest period
+   * in which that acceptor considered the leases expired.
    */
   private gaps = new Map<string, Map<string, Gap>>()
   private askedAt = Number.NEGATIVE_INFINITY

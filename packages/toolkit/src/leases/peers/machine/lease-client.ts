@@ -86,10 +86,13 @@ interface Renewal {
 }
 
 /**
- * The maximum age of a grant for a request that may queue. A lease runs from when its request was
- * sent, so waiting in the leader's queue uses up part of it. But the work may block the event loop
- * at once, and then needs nearly the whole lease. So if the grant is older than this, the request
- * is sent again. The next grant, like any other grant, may be up to half a lease old.
+ * The maximum age of a grant that may have waited in the leader's queue. A lease runs from when its
+ * request was sent, so queueing uses up part of it. But the work may block the event loop at once,
+ * and then needs nearly the whole lease. So if the grant is older than this, the request is sent
+ * again.
+ *
+ * A limit of half a lease applies instead to the repeated request, to requests that do not queue,
+ * and to work that is already running.
  */
 const FRESH_MS = 300
 const RENEW_RETRY_MS = 300
@@ -213,10 +216,9 @@ export class LeaseClient {
     for (const [name, ticket, token] of leases) {
       const known = this.tickets.get(ticket)
       if (known !== undefined && this.held.has(known)) {
-        // A token above the one that our work uses normally means that another holder got the lease
-        // during a network split. But the token may also be our own, because requesting a held
-        // lease again can raise it. If such a request is still pending, we may not know our new
-        // token yet.
+        // A higher token than our work uses normally means that another holder got the lease during
+        // a network split. Our lease is then lost. But requesting a held lease again can also raise
+        // its token. So ignore our own latest token, and any token while such a request is pending.
         const isOwn = token === known.token || known.request !== undefined
         known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())

@@ -104,8 +104,8 @@ export class LeaseTable {
 
   /**
    * Merges an acceptor's snapshot into this table.
-   * @param withLeases if false, the leases themselves are skipped. The expiry times, the other
-   * deadlines and the highest token are still merged.
+   * @param withLeases if false, the snapshot's list of leases is ignored. Its times and its highest
+   * token are still merged.
    */
   merge(now: number, snapshot: Snapshot, withLeases: boolean): void {
     for (const [owner, leftMs, leases] of snapshot.owners) {

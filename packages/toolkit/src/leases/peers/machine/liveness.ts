@@ -185,7 +185,8 @@ export class PeerLiveness {
   }
 
   /**
-   * Records the `bye` message of a process. Does nothing unless its departure is already recorded.
+   * Records that a process has confirmed its exit with a `bye` message, to us or to another
+   * process. Does nothing unless its departure is already recorded.
    */
   end(id: string): void {
     const departure = this.departed.get(id)
@@ -205,10 +206,10 @@ export class PeerLiveness {
   }
 
   /**
-   * Records another process's report that process `id` has left. `wasCutOff` says whether the
-   * reporter had lost its link to `id` by then. We normally judge that from our own link instead.
-   * But if gossip does not list `id` here, we know nothing about its links, and believe the
-   * reporter. We also believe that `id` was cut off if it does not answer us either.
+   * Records another process's report that process `id` has left.
+   * @param wasCutOff whether the reporter had no link to `id` when it left. We normally judge this
+   * from our own link instead, with two exceptions. If our gossip does not list `id`, we use the
+   * reporter's value. If `id` is unreachable or stuck, we accept a value of true.
    */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.departed.get(id)?.how === 'left' || this.hasEnded(id)) return
@@ -272,10 +273,10 @@ export class PeerLiveness {
     // 3 of docs/internals/leases.md). The report may be out of date if we have just resumed from a
     // stall. And if the process has just sent us a message, it is about to refute the report.
     if (this.isWaking || this.heardAt.has(id)) return false
-    // Also require that the link has been down for `UNREACHABLE_MS`. Otherwise an outage of under 5
-    // s could start a new epoch without a majority. For a report that the process has left, start
-    // counting no earlier than the report, so that the process can refute it. A failed process
-    // needs no such extra time, because it could already refute the suspicion.
+    // Also require that the link has been down for `UNREACHABLE_MS`. Otherwise an outage of under
+    // five seconds could start a new epoch without a majority. For a report that the process has
+    // left, start counting no earlier than the report, so that the process can refute it. A failed
+    // process needs no such extra time, because it could already refute the suspicion.
     const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
     return this.host.now() - Math.max(this.silentSince.get(id) ?? from, from) >= UNREACHABLE_MS
   }

@@ -130,12 +130,11 @@ export class Proposer {
 
   /**
    * Whether to start the second round of requests without the leader's reply to the first. A leader
-   * that blocks its event loop for long replies only once per block, so skipping one reply saves a
-   * block.
+   * with long event loop blocks replies only once per block, so this saves one block.
    *
-   * The first round is only a trial. It keeps other acceptors from pausing their votes for an
-   * attempt that then fails. So we skip it only if the leader and this process are the only
-   * acceptors. The second round still waits for the leader.
+   * The second round makes acceptors stop voting, so the first normally checks that the attempt can
+   * succeed. That check protects the other acceptors. If the leader and this process are the only
+   * acceptors, we can skip it. The second round still waits for the leader.
    */
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
@@ -229,9 +228,9 @@ export class Proposer {
     // a majority of the previous acceptors. Until then it has not met all members, and those
     // members may already have an epoch (invariant 3).
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // Here, even an acceptor that has had a long stall counts towards a majority. It may have
-    // missed a new epoch, but we have asked all processes, and one of them would have reported that
-    // epoch.
+    // An acceptor that was stalled for long may have missed a new epoch, so `hasEnough` does not
+    // count its reply. Here it does count, because we have asked all processes. One of them would
+    // have reported the new epoch.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
@@ -273,9 +272,10 @@ export class Proposer {
       // the only one left that knows the claim, unless the missing acceptors handed their claims
       // over.
       if (!this.hasHalf(epoch)) return this.lostWithClaims(epoch).length > 0
-      // Suppose that exactly half of the acceptors have replied, and the leader is in the other
-      // half. That half may have decided claims on its own. If the leader then left without a link
-      // to us, it may have handed those claims to the process `id`.
+      // If half of the acceptors have replied but no majority, the leader and the rest may have
+      // decided claims that no reply mentions. A leaving leader hands its claims to another
+      // process. If it had no link to us when it left, that may have been the unresponsive process
+      // `id`.
       return liveness.handoverOf(epoch.acceptors[0]) === 'elsewhere' && !this.hasMajority(epoch)
     })
   }
@@ -312,10 +312,11 @@ export class Proposer {
     // So an acceptor that has not stalled would have been asked, and its reply would have told us.
     const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     if (earlier.every(({ acceptors }) => acceptors.some(wasAwake))) return true
-    // In some epoch, every acceptor that replied has stalled, and may have missed a recovery by the
-    // silent processes. If they fell silent only during or after our own stall, expect their links
-    // to reconnect, and keep waiting. A link that broke earlier may stay down forever. We treat
-    // that as a network split, and continue without those processes.
+    // All replying acceptors of some epoch were stalled, so the silent processes may have replaced
+    // that epoch unnoticed. Whether we keep waiting depends on when those processes fell silent. If
+    // it was during or after our own stall, their links should reconnect, so wait. A link that
+    // broke earlier may stay down forever. Treat that as a network split, and continue without
+    // them.
     return silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
   }
 

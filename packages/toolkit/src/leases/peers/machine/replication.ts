@@ -33,8 +33,9 @@ export class Replication {
   private readonly tokens: Tokens
   private readonly peers = new Map<string, CopyProgress>()
   /**
-   * The position in the claim log that `shareTokens` last reserved. The page of claims that
-   * includes this position also carries the fencing tokens from the other side of a network split.
+   * After a network split, the other side's fencing tokens are copied together with the claims.
+   * `shareTokens` gives them this position in the claim log. The page of claims that covers the
+   * position also carries the tokens.
    */
   private tokensAt = 0
 

@@ -111,9 +111,9 @@ export class Tokens {
   }
 
   /**
-   * Treats the recent tokens of our side as tokens from the other side of a network split. Called
-   * when this process adopts an epoch (a set of voting processes) that started without our side's
-   * state. The leader of that epoch may not know our tokens.
+   * Called when a network split heals and this process joins the other side's epoch (its set of
+   * voting processes). That epoch's leader may not know the tokens that our side granted. From its
+   * point of view they are foreign, so record our recent tokens as foreign too.
    */
   makeForeign(now: number): void {
     for (const [name, token] of this.own.entries) this.addForeign(now, name, token)
