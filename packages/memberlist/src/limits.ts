@@ -44,8 +44,8 @@ export const limits = {
    */
   streamBytes: 128 * 1024 * 1024,
   /**
-   * A stream from a known member's host counts as only a fraction towards `maxStreams`: this many
-   * such streams count as one. The first few open streams count in full, whatever their host.
+   * This many streams from the hosts of known members count as one towards `maxStreams`. The first
+   * few open streams count in full, whatever their host.
    */
   streamsPerPlace: 16,
   /**
@@ -137,7 +137,7 @@ export const limits = {
    */
   reconnectTargets: 1_024,
   /**
-   * Warnings are rate-limited separately for each combination of warning code and peer. This is the
+   * Warnings are rate-limited separately for each combination of warning code and host. This is the
    * maximum number of combinations that we track. Further combinations share one rate limit.
    */
   warnedPeers: 1_024,

@@ -16,8 +16,8 @@ const OUR_TURN_MS = 1_000
 /** If the periodic check runs this late, we assume that our thread was blocked. */
 const BLOCKED_MS = 100
 /**
- * A dial needs fewer event loop turns than this, including TLS and the link's handshake. We restart
- * a dial's timeout whenever our thread was blocked, but only until this many blocks have occurred.
+ * A dial needs fewer event loop turns than this, including TLS and the link's handshake. A dial's
+ * timeout restarts after our thread was blocked, and this number limits those restarts.
  */
 const DIAL_STEPS = 7
 /**

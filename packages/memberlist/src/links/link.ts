@@ -268,8 +268,9 @@ export class Link {
   }
 
   /**
-   * Whether the link has worked for a while. Until then, we do not reset the count of failed
-   * connections. If the network drops large packets, every link opens and then goes silent.
+   * Whether the link has worked for a while. Merely opening a link does not reset the peer's count
+   * of failed connections. If the network drops large packets, every link opens and then goes
+   * silent.
    */
   get hasLasted(): boolean {
     return this.lastReceivedAt - this.openedAt >= this.limits.pingAfterMs

@@ -50,7 +50,7 @@ export interface MemoryTransportOptions {
 /**
  * A network within the process, for tests of applications. Its transports behave like UDP and TCP,
  * without sockets. Everything is delivered asynchronously and in order, so that each run is the
- * same. Packets are delayed only if `packetFate` asks for that.
+ * same. Use `packetFate` to drop or delay packets. Without it, no packet is delayed.
  *
  * Its memory is limited by the receive buffers and high-water marks of its transports.
  */

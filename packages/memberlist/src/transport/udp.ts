@@ -26,8 +26,8 @@ const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 const MAX_RECEIVE_ERRORS = 100
 
 /**
- * To save time, `send` skips two checks for many packets: the size of the send queue, and the
- * callback that reports errors. One packet in this many always gets both.
+ * To save time, `send` usually does not check the size of the send queue, and often passes no error
+ * callback. It always does both for one packet in this many.
  */
 const SAMPLE = 64
 

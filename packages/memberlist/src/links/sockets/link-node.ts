@@ -334,8 +334,9 @@ export class LinkNode {
   }
 
   /**
-   * Sends `bye` synchronously while the process exits. Returns the bytes that the links could no
-   * longer send. Another thread must deliver them with `sendTails`.
+   * Sends `bye` synchronously while the process exits. TLS may accept no more writes in this last
+   * turn of the event loop, so this returns the unsent bytes. Another thread must deliver them with
+   * `sendTails`.
    * @param isAwaited whether the peers should report when this process has ended
    */
   leaveNow(isAwaited = false): AddressedTail[] {

@@ -245,8 +245,8 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
  * Whether every recent turn of the event loop was long. A write normally waits for a short turn
  * after a long one. While this flag is set, writes skip that wait, since it would only add delay.
  *
- * All connections share the flag. Otherwise a new connection could answer while an existing link is
- * still waiting, and the peer would replace that link.
+ * All connections share the flag, so that they are equally quick. If a new connection answered
+ * sooner than the existing link, the peer would take that link for stalled and replace it.
  */
 let isAlwaysBusy = false
 
@@ -257,10 +257,11 @@ let isAlwaysBusy = false
 let longTurns: { count: number } | undefined
 
 /**
- * Starts counting long turns of the event loop when a socket opens. After a long turn, a write
- * normally waits up to three turns for a short one. A new connection skips that wait if its
- * handshake has already shown that the process is always busy. Older connections still read their
- * socket before they write.
+ * Starts counting long turns of the event loop. Call it when a socket opens.
+ *
+ * After a long turn, a write normally waits up to three turns for a short one. If every turn is
+ * long, that wait is useless. Counting during the handshake lets a new connection skip the wait
+ * from its first write. The count does not affect older connections, which may have unread data.
  */
 export function watchTurns(): void {
   if (longTurns === undefined) countLongTurn({ count: 0 })

@@ -78,9 +78,9 @@ export class Announcer {
     this.sentId = next.at(-1)?.id ?? this.sentId
     this.sentCount += next.length
     const hasMore = this.sentCount < this.subscriptions.size
-    // With version 1 of the link protocol, the peer treats every `subscriptions` frame as a
-    // round-trip sample. A late frame would spoil its measurement, so it gets only the initial list
-    // that way. Later subscriptions are sent one by one.
+    // A peer with version 1 of the link protocol measures the round trip with every `subscriptions`
+    // frame, and a late frame would spoil the result. So we use that frame only for the initial
+    // list, and send such a peer later subscriptions one by one.
     if (this.isListing || (!isFirstVersion && (announcements.length > 1 || hasMore))) {
       // Write straight to the connection. `link.send` would split a large frame into parts, and an
       // `unsubscribe` could then overtake it.

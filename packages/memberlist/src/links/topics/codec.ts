@@ -127,8 +127,9 @@ export function selectRuns(
   positions: readonly RunPosition[],
   indexes: readonly number[],
 ): Buffer {
-  // A head or payload ends where the next one starts. The last run has no successor, so `last`
-  // stands in for one: the heads end at the body's "[", and the payloads at its "]".
+  // The frame has the heads (headers) of all runs, and then their payloads between "[" and "]". We
+  // find the end of a head or payload from the start of the next one. The last run has no next one,
+  // so `last` supplies its two ends.
   const last = { headStart: positions[0].payloadStart, payloadStart: frame.length - 1 }
   let bodyBytes = 0
   beginFrame(frame[IS_JSON_OFFSET], indexes.length)

@@ -31,8 +31,8 @@ const SWEEP_PER_TRIM = 5_000
  * - `subscribe` sends the position, and moves the cursor back to the first entry that the peer
  *   needs.
  *
- * The order also holds across topics. So a new subscription replays nothing that is older than the
- * last message sent to that peer. There is no order across topics for a topic marked
+ * The order also holds across topics. To keep it, a new subscription skips the messages that are
+ * older than the last one sent to that peer. There is no order across topics for a topic marked
  * `isIndependent`, or before version 5 of the link protocol.
  *
  * When memory runs short, we discard new subscriptions to topics on which we have not published. If
@@ -113,9 +113,9 @@ export class Publisher {
     const beginning = topic.begin((run) =>
       have === undefined ? run.publishedAt >= since && run.serial > lastSerial : run.last > have,
     )
-    // After a reconnect, `have` is the last message that the peer received on this topic. Count it
-    // as sent on this link. A later subscription then replays nothing older, which would arrive out
-    // of order.
+    // A peer that reconnects reports the last message that it received on this topic (`have`).
+    // Treat that message as sent on this link. Otherwise a later subscription could replay older
+    // messages, which would arrive out of order.
     if (isOrdered && have !== undefined) link.lastSerial = Math.max(lastSerial, beginning.serial)
     // The peer's last message (`have`) may be in the middle of a batch. Version 1 of the link
     // protocol can deliver a batch message by message.

@@ -72,13 +72,14 @@ export interface Beginning {
   /** The subscriber needs the messages whose numbers are greater than this. */
   readonly after: number
   /**
-   * When the message numbered `after` was published, or undefined if there is no such message. We
-   * lose the exact time when we forget an idle topic, so this may be only an upper bound.
+   * When the last message before the subscription's start was published, or undefined if there is
+   * none. This may be only an upper bound, because we lose the exact time when we forget an idle
+   * topic.
    */
   readonly publishedAt: number | undefined
   /**
-   * Orders the message numbered `after` relative to other topics (see `LoggedRun.serial`). It is 0
-   * if that message is not in the log.
+   * The `LoggedRun.serial` of the last message before the subscription's start, or 0 if that
+   * message is not in the log. Serials order the messages of all topics.
    */
   readonly serial: number
   /** The offset of the first log entry that the subscriber needs, or Infinity if it needs none. */

@@ -86,9 +86,8 @@ export type WarningCode =
    */
   | 'links-blocked'
   /**
-   * A limit on links was reached, in one of two ways. If this member needs more links than allowed,
-   * each new link closes the least recently used one. If it has many subscriptions, a peer with an
-   * earlier release may not accept them all.
+   * This member needs more links than allowed, so each new link closes the least recently used one.
+   * The code is also used if a peer with an earlier release cannot accept all our subscriptions.
    */
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */

@@ -18,8 +18,8 @@ const ORIGINAL_ANSWER_MS = 2_000
  * member used to be at the address, we first fetch the member list of the process that answers
  * there now. Neither side merges anything from that exchange.
  *
- * We join if that list contains us or another of our current members, but not if the former member
- * is listed as having left. Otherwise the decision depends on the kind of address:
+ * We do not join if the list shows that this former member has left. Otherwise we join if the list
+ * contains us or another of our current members. If it does not, the kind of address decides:
  *
  * - A join address. The user says that the cluster is there, so we refuse only if two unrelated
  *   clusters would merge. We join if either side is alone, or if we have a label. We also join if
@@ -47,8 +47,8 @@ export class JoinRule {
   }
 
   /**
-   * Whether the target may be joined without calling `allows`, which can cost an extra exchange.
-   * `allows` would refuse such a target only if the member there is leaving.
+   * Whether we can skip `allows` for this target, and so save an exchange. For a trusted target,
+   * `allows` could only discover that the member there is leaving.
    */
   trusts(target: Target): boolean {
     if (this.seeds.isOnlySaved(target) || this.seeds.isDismissed(target.resolved)) return false
@@ -132,8 +132,8 @@ export class JoinRule {
     const { name, onCopy } = this.seeds.savedBy
     const original = present.find(({ record }) => record.name.text === name)?.record
     // Default names contain the port, so the members of one machine can swap names when they
-    // restart. Another process then has our old name, although our data is no copy. We recognise
-    // that case because our new name belonged to one of the saved peers.
+    // restart. Another process then runs under our old name, which would look as if our data had
+    // been copied. We recognise a swap because our new name belonged to one of the saved peers.
     if (original === undefined || this.seeds.savedAt(self.name.text, self) !== undefined) return
     const isThere = ({ host, port }: Endpoint): boolean =>
       host === original.host && port === original.port

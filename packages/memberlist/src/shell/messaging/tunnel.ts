@@ -169,9 +169,9 @@ export class Tunnel {
   /**
    * Whether UDP may be blocked altogether, so that packets to any member should also go over TCP.
    *
-   * A period without datagrams is not enough, because probes normally find out which members need
-   * TCP. We act on it only if some member already needs TCP, or if we cannot wait for a probe. We
-   * cannot wait while leaving, or while checking for a name conflict.
+   * The sign is that no datagram has arrived for a while. Normally we ignore that sign, and let
+   * probes find out which members need TCP. We heed it once some member needs TCP. We also heed it
+   * while leaving or checking for a name conflict, when there is no time for a probe.
    */
   private isUdpInDoubt(): boolean {
     const { clock, engine, delegate } = this.parts

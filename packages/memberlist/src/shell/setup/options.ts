@@ -39,7 +39,7 @@ export interface Delegate {
    * `AliveDelegate.NotifyAlive`.
    *
    * Any other result causes a warning. The message is then ignored, with one exception: it is
-   * accepted if a synchronous hook returns nothing.
+   * accepted if a synchronous hook returns nothing or null.
    */
   alive?(member: Member): boolean | Promise<boolean>
   /**

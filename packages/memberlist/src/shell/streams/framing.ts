@@ -18,8 +18,8 @@ import { refusalSentences } from '../events/warnings.ts'
 /** How many bytes are compressed and encrypted at a time: a few milliseconds of work. */
 const SLICE_BYTES = 128 * 1024
 /**
- * How many bytes are decoded at a time. A small message usually takes a single step, and then
- * reserves no extra memory for decompression.
+ * How many bytes are decoded at a time. A small message is usually decoded in one go. In that case,
+ * we reserve no extra memory for decompressing it.
  */
 const READ_BYTES = 64 * 1024
 

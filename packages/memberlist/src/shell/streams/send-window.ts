@@ -48,9 +48,9 @@ export class SendWindow {
 
   constructor(clock: Clock, timeoutMs: number) {
     this.clock = clock
-    // The window must shrink well before streams time out, because the peer closes a stream that it
-    // cannot read in time. The margin is wide, since the window can double before any stream slows
-    // down.
+    // The peer closes a stream that it cannot read in time, so the window must shrink before
+    // streams time out. We react long before the timeout, because the window can double before any
+    // stream slows down.
     this.slowMs = timeoutMs / 3
   }
 
