@@ -41,7 +41,7 @@ export const httpLimits = {
   watchers: 10_000,
   /**
    * Maximum unsent bytes for one kind of event stream, summed over its clients. Only watchers of
-   * keys are numerous enough to reach it. Other streams are already limited to `streamReaders`
+   * keys are numerous enough to exceed it. Other streams are already limited to `streamReaders`
    * clients with `behindBytes` each.
    */
   allBehindBytes: 64 * MiB,

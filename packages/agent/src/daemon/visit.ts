@@ -60,9 +60,9 @@ const leaveMs = 2_000
  */
 const maxGreeted = 64
 /**
- * How long the temporary agent of a CLI command keeps reporting a failed process. Dismissing a
- * failure takes a permanent agent. Without this limit, `doctor` would keep showing old failures in
- * clusters that have none.
+ * How long the temporary agent of a CLI command keeps reporting a failed process. In a cluster
+ * without a permanent agent, an operator cannot dismiss a failure. Without this limit, `doctor`
+ * would keep showing old failures there.
  */
 const recentFailuresMs = 600_000
 

@@ -63,9 +63,9 @@ export interface ClientSpecification<Own extends Flags>
    */
   readonly changes?: ClusterVariable
   /**
-   * Set this if the command calls `introduceAgent` itself. By default, the names of the cluster and
-   * the agent are printed before the command runs. On a terminal, that line could corrupt an
-   * export.
+   * Set this if the command calls `introduceAgent` itself. By default, a line that names the
+   * cluster and the agent goes to stderr before the command runs. `kv export` must be able to skip
+   * that line, because a terminal would mix it into the exported data.
    */
   readonly introducesAgent?: boolean
 }

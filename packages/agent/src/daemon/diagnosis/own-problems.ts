@@ -1,6 +1,6 @@
 // `doctor` must report every fault that the agent itself knows of. The agent therefore lists
-// *problems* in its report: its reasons for being unready, and its current warnings. A new reason
-// or warning is shown without any change here.
+// *problems* in its report. These include its reasons for being unready, and its current warnings.
+// A new reason or warning is shown without any change here.
 //
 // `recent-warnings.ts` leaves out the warnings that are harmless or diagnosed separately.
 // `problem-verdicts.ts` turns the problems into verdicts (faults) and notices (minor findings).

@@ -34,9 +34,9 @@ const unreachable = [
 
 /**
  * For each problem code, the diagnosed faults (verdicts) that can cause it, by their code or
- * subject. If such a fault was found, the problem is not reported separately. The entries are
- * evaluated in order, so list a cause before its consequences. A problem without an entry is hidden
- * only by a verdict with the same code.
+ * subject. `isExplained` uses this to hide a problem whose cause is already reported. The entries
+ * are evaluated in order, so list a cause before its consequences. A problem without an entry is
+ * hidden only by a verdict with the same code.
  */
 const causes: ReadonlyMap<string, readonly string[]> = new Map([
   ['address-unreachable', ['name-conflict']],

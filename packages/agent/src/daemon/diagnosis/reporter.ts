@@ -126,9 +126,10 @@ export class Reporter implements Disposable {
       copyOf: this.parts.copyOf?.(),
       namesakes: this.nameConflicts.report(),
       strangers: this.keyMismatches.report(({ host, lastAt, ports }) => {
-        // Find out when the host that caused this key or label warning last answered a probe. The
-        // warning's source port may not identify the member, because TCP source ports are random.
-        // So also match the host's members that have joined or changed state since the warning.
+        // A key or label warning is dropped once its sender answers a probe, so return when it last
+        // did. The sender's port may not identify the member, because TCP source ports are random.
+        // We therefore also accept any member on that host that has joined or changed state since
+        // the warning.
         const there = others.filter(
           (other) => other.host === host && (ports.includes(other.port) || other.since > lastAt),
         )

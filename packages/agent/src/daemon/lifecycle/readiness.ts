@@ -12,11 +12,10 @@ export const dataGone =
   'Restart it while other members run, so that it can copy their keys.'
 
 /**
- * How long a joining agent stays unready while it watches for agents of hearsay's first release. We
- * cannot read their keys, and they look like Go programs until their store sends us a greeting.
+ * How long a joining agent may stay unready while it watches for agents of hearsay's first release.
+ * We cannot read their keys, and they look like Go programs until their store sends us a greeting.
  * - `newName`: an old agent greets a new member three times in 1.5 s.
- * - `knownName`: it may not notice that a known member has restarted, and then greets that member
- *   only every 5 s.
+ * - `knownName`: it may miss a known member's restart, and then greets that member only every 5 s.
  */
 const greetingMs = { newName: 1_500, knownName: 6_000 }
 

@@ -95,8 +95,8 @@ function eventStream(
   return streams.reply((reader) => {
     const { position, missed, events } = log.after(lastId)
     reader.openAt(position)
-    // Send the logged events first, preceded by a warning if some were missed. A large backlog does
-    // not end the stream: the limit on unsent bytes applies only after this first write.
+    // Send the logged events first, preceded by a warning if some were missed. Even a large backlog
+    // is sent in full, because the limit on unsent bytes is checked only for later events.
     reader.send((missed ? gap() : '') + events.map(({ id, json }) => frame(id, json)).join(''))
     return log.listen(({ id, json, event }) => {
       reader.send(frame(id, json))

@@ -170,8 +170,8 @@ class EventReader {
   }
 
   /**
-   * The unsent bytes of a stalled client, or 0 for any other client. A client is stalled once
-   * `room` has waited a second for it to read.
+   * The unsent bytes of a stalled client, or 0 for any other client. A client is stalled once we
+   * have waited a second for its socket to drain.
    */
   get stalledBytes(): number {
     return performance.now() - this.waitingSince >= SWEEP_MS ? this.outgoing.writableLength : 0
