@@ -8,12 +8,12 @@ const FIRST_PAUSE_MS = 20
 const LONGEST_PAUSE_MS = 500
 
 /**
- * Lets a caller wait until every peer has the writes that it has just made. The caller reads
- * `mark`, writes some keys, and passes the mark to `wait`. A peer may also have a later write of
- * the same key instead.
+ * Lets a caller wait until its recent writes have reached every peer. The caller reads `mark`,
+ * writes some keys, and passes the mark to `wait`. A peer that has a later write of the same key
+ * counts as reached.
  *
- * A mark is the sequence number of a local write. The barrier remembers only one such number for
- * each leaf of the hash tree. So an old mark costs no extra memory.
+ * A mark is the sequence number of a local write. The barrier remembers only the latest such number
+ * for each leaf of the hash tree. So an old mark costs no extra memory.
  */
 export class WriteBarrier {
   private readonly driver: ReplicaDriver
@@ -89,8 +89,8 @@ class WriteReceipts {
   private readonly waiters = new Map<() => void, number>()
   private transfers = 0
   /**
-   * The next transfer covers the local writes after this sequence number. Several calls of `wait`
-   * can share that transfer, so this is the lowest of their marks.
+   * The next transfer asks the peer to confirm the local writes after this sequence number. Several
+   * calls of `wait` can share that transfer, so this is the lowest `mark` that they passed.
    */
   private nextMark: number | undefined
   private isRunning = false
@@ -167,8 +167,9 @@ class WriteReceipts {
     for (let leaf = 0; leaf < LEAVES; leaf++) {
       const confirmed = confirmedIn[leaf]
       if (lastWriteIn[leaf] <= Math.max(mark, confirmed)) continue
-      // Mark this leaf of the hash tree as confirmed in advance. That is safe: only transfers read
-      // `confirmedIn`, and they run one at a time.
+      // Mark this leaf of the hash tree as confirmed before the peer has answered. That is safe,
+      // because only transfers read `confirmedIn`, and the next one starts after this one has
+      // finished.
       confirmedIn[leaf] = lastWriteIn[leaf]
       for (const write of state.entries.writesIn(leaf)) {
         const isOurs = write.origin.name === state.self.name

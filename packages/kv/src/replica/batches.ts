@@ -147,9 +147,10 @@ export class Batches {
     const { core, messages } = this
     const bytes = encodeMessage(message)
     const afterBatch = this.lastTaken + (this.hasUnsaved ? 1 : 0)
-    // While the storage is failing, answers need not wait for it. The application's writes are
-    // refused, and writes from other members are never undone. A confirmation must still wait,
-    // because it promises that a write is stored.
+    // A reply normally waits for the storage, because it may list a local write that a disk failure
+    // would undo. While the storage is failing, there are no such writes: we refuse local writes,
+    // and never undo those of other members. A confirmation must still wait, because it promises
+    // that a write is stored.
     const mayGoUnstored = this.refusedBytes !== undefined && message.type !== 'confirm'
     if (afterBatch <= this.lastFinished || mayGoUnstored) core.sendEncoded(member, bytes, token)
     else if (messages.length >= kvLimits.waitingMessages) core.dropMessage(token)

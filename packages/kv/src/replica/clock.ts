@@ -12,9 +12,9 @@ import type { Instant } from './effects.ts'
 export class Clock {
   private readonly maxSkewMs: number
   /**
-   * The other members' clocks confine the median to this range, whatever our own clock says. Both
-   * ends are offsets from our monotonic clock. We trust our wall clock while it is within
-   * `maxSkewMs` of the range.
+   * The range in which the median of all members' clocks must lie, whatever our own clock says.
+   * Both ends are offsets from our monotonic clock. We trust our wall clock while it is within
+   * `maxSkewMs` of this range.
    */
   private lowest = Number.NEGATIVE_INFINITY
   private highest = Number.POSITIVE_INFINITY
@@ -61,10 +61,10 @@ export class Clock {
   /**
    * Returns the time for a new write's timestamp. Normally that is the result of `time`.
    *
-   * The exception is a cluster of two members, where no median can correct a wrong clock. Suppose
-   * that both clocks agree, and then ours is set back. Our new writes could now lose against older
-   * writes whose tombstones we have forgotten. So we keep using the agreed time while the other
-   * member's clock still shows it.
+   * The exception is a cluster of two members, where no majority can outvote a wrong clock. Suppose
+   * that both clocks agree, and then ours is set back. Our new writes would get early timestamps,
+   * and could lose against earlier deletes that we have already forgotten. So we ignore the jump as
+   * long as the other member's clock has not jumped too.
    */
   stampTime(at: Instant): number {
     const { agreedLead, others } = this

@@ -11,9 +11,9 @@ import type { Origin, Write } from './write.ts'
 const MOST_PAUSE_MS = 30_000
 const MOST_TRIES = 4
 /**
- * Guards against a peer that invents keys. Past this many keys in one leaf of the hash tree, an
- * answer must bring a write that we accept. Otherwise we skip the leaf. Real leaves are far
- * smaller.
+ * Stops a peer that invents keys from keeping a comparison running forever. Once the peer has sent
+ * this many keys for one leaf of the hash tree, each further reply must contain a write that we
+ * accept. Otherwise we skip the leaf. Real leaves are far smaller.
  */
 const MAX_OFFERED_KEYS = 65_536
 
@@ -29,8 +29,8 @@ interface Comparison {
   /**
    * The writes that the peer has sent so far for the current leaf, as digests by key. A large leaf
    * takes several answers, and we may refuse some of its writes. The next request lists these
-   * digests as known, so that the peer moves on to the rest of the leaf. `MAX_OFFERED_KEYS` is the
-   * limit.
+   * digests as known, so that the peer moves on to the rest of the leaf. `MAX_OFFERED_KEYS` keeps
+   * refused writes from growing this map without end.
    */
   readonly offered: Map<string, number>
   /**
@@ -49,10 +49,10 @@ interface Comparison {
    */
   absent: Write[] | undefined
   /**
-   * Used only with a peer on 0.6 or earlier, which does not say which of our writes it lacks.
-   * `isCopied` works from these notes instead. For each differing leaf of the hash tree, `sum` is
-   * the peer's checksum. `hadOld` says that we held a value there whose deletion the peer may have
-   * forgotten.
+   * Lets `isCopied` check our copy of each differing leaf of the hash tree. Only a peer on 0.6 or
+   * earlier needs that check, because it does not say which of our writes it lacks. `sum` is the
+   * peer's checksum of the leaf. `hadOld` is true if we held an old value there. The peer may have
+   * deleted such a value and forgotten the tombstone.
    */
   readonly expected: Map<number, { readonly sum: number; readonly hadOld: boolean }>
   /**
@@ -61,10 +61,10 @@ interface Comparison {
    */
   readonly ahead: Set<Write>
   /**
-   * Our entries can change after they were compared, which makes it unsafe to merge the peer's
-   * history. To detect that, we note three things at the start: our identity as a writer,
-   * `IncomingWrites.oldPushes`, and the number of undone local writes. If any of them changes, we
-   * skip the merge.
+   * These three fields detect changes to entries that were already compared. They record our
+   * identity as a writer, and two counters: pushes that brought old values, and undone local
+   * writes. If any of them changes during the comparison, it is unsafe to merge the peer's history
+   * of received writes, so we skip that.
    */
   readonly self: Origin
   readonly oldPushes: number
@@ -253,9 +253,9 @@ export class Comparisons {
   /**
    * Merges the peer's history of received writes into ours after a comparison.
    *
-   * The merge may have to wait for the disk. Suppose that a local write has replaced an old value,
-   * which the peer knows to be deleted. If the disk refuses that write, the old value returns. So
-   * this method does nothing until such writes are stored.
+   * The merge is safe only if we hold no value that the peer knows to be deleted. A local write may
+   * have just replaced such a value. If the disk refuses that write, the value returns. So this
+   * method does nothing until such writes are stored.
    */
   mergeHistory(): void {
     const { state } = this.core
@@ -293,9 +293,10 @@ export class Comparisons {
     const { entries } = this.core.state
     const { sum, hadOld = true } = expected.get(leaf) ?? {}
     if (entries.leafSum(leaf) === sum) return true
-    // The sums still differ. That is harmless if we hold a write here that the peer had not
-    // received. Without such a write, the peer may have restarted empty during the comparison. If
-    // we had an old value here, the peer may have deleted it.
+    // The checksums still differ. A write that we have and the peer had not received explains that
+    // harmlessly. Without such a write, the peer may have restarted empty during the comparison, so
+    // we do not trust the copy. Nor do we trust it if we had an old value here, which the peer may
+    // have deleted.
     const isLater = ({ origin, number }: Write): boolean =>
       history?.has(origin.id, number) === false
     return !hadOld && [...entries.writesIn(leaf)].some(isLater)
@@ -376,8 +377,8 @@ export class Comparisons {
     if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
-      // The peer's clock may be slightly ahead, so a value can expire there first. A full peer
-      // keeps no tombstone for it. Do not mistake that for a deletion.
+      // The peer's clock may be slightly ahead, so a value can expire there first. If the peer's
+      // store is full, it may drop the tombstone too. Do not mistake that for a deletion.
       !write.isOver(discardedUntil) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)

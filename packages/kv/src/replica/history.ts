@@ -13,10 +13,10 @@ export interface OriginHistory {
  * is identified by its origin (the writing process) and its sequence number. `long-absence.ts`
  * compares histories to find deleted keys whose tombstones are forgotten.
  *
- * Above `kvLimits.origins`, the history must forget origins. An origin goes first if the replica
- * still holds all of its writes. That is safe, because `release` records a write again when it is
- * replaced or removed. Next goes the origin that has been longest without such a removal. Peers and
- * the storage learn this order from `list`.
+ * The history keeps at most `kvLimits.origins` origins. It first evicts those whose writes the
+ * replica still holds in full. That is safe, because `release` records a write again when it is
+ * replaced or removed. Among the other origins, it prefers to keep those whose writes were removed
+ * most recently. `list` passes this order on to peers and the storage.
  */
 export class ReplicaHistory {
   /**
@@ -33,9 +33,10 @@ export class ReplicaHistory {
   private readonly spare = new Set<string>()
   private needed = new Set<string>()
   /**
-   * The origins that were recently moved to the end of `needed`, where they are evicted last.
-   * Moving an origin for every removed write would be slow, so `renew` skips these. The set is
-   * cleared when `needed` gains an origin, and after a merge.
+   * Saves work when many writes are removed. Each removal should move the write's origin (writing
+   * process) to the end of the eviction order, which is slow. This set holds the origins that were
+   * moved recently, and `renew` skips them. It is cleared when `needed` gains an origin, and after
+   * a merge.
    */
   private readonly renewed = new Set<string>()
   /**
@@ -94,8 +95,8 @@ export class ReplicaHistory {
     for (const [originId, numbers] of other.byOrigin) {
       count += numbers.countOutside(this.recall(originId), limits.get(originId) ?? Infinity)
     }
-    // A full history may have evicted a write that we still hold as an entry. The loop above has
-    // then counted that write as missed. Take such writes off the count.
+    // A history at its size limit evicts records, even of writes that the replica still holds. The
+    // loop above has wrongly counted those writes as missed, so subtract them.
     for (const { origin, number } of this.isFull && count > 0 ? entries : []) {
       const isCounted = other.has(origin.id, number) && number < (limits.get(origin.id) ?? Infinity)
       if (isCounted && this.recall(origin.id)?.has(number) !== true) count--
@@ -131,9 +132,10 @@ export class ReplicaHistory {
    */
   merge(others: readonly OriginHistory[]): void {
     const places = new Map([...this.needed].map((originId, place) => [originId, place]))
-    // Fit the merged origins (writing processes) into our eviction order. For origins that bring
-    // new writes, follow the order of `others`. But the other history may be months old, and must
-    // not displace our most recent origins. So no origin is moved past half of `kvLimits.origins`.
+    // Decide the eviction order of the merged origins (writing processes). A lower `place` is
+    // evicted sooner. Origins that bring new writes follow the order of `others`. But that history
+    // may be months old, and must not displace our most recent origins. So the places that it
+    // assigns stay below half of `kvLimits.origins`.
     let place = kvLimits.origins / 2
     for (const { originId, numbers } of [...others].reverse()) {
       const ours = places.get(originId)
@@ -203,8 +205,9 @@ export class ReplicaHistory {
 
   /**
    * Whether we hold too many writes of this origin (writing process) to forget it safely. After
-   * forgetting an origin, we record its writes again one by one, as they are removed. Each could
-   * need a range of its own, and only `kvLimits.ranges` ranges fit.
+   * forgetting an origin, we record its writes again one by one, as they are removed. Their
+   * sequence numbers may be scattered, and we keep only `kvLimits.ranges` ranges of numbers for
+   * each origin.
    */
   private isLarge(originId: string): boolean {
     return (this.held.get(originId) ?? 0) > kvLimits.ranges
