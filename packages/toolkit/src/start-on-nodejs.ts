@@ -31,9 +31,9 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {
-    // Throwing must not break an application that works today. That is safe on a Deno without
-    // BroadcastChannel, where earlier releases could not start either. On other outdated runtimes a
-    // single process works, so we only warn.
+    // On a Deno without BroadcastChannel, earlier releases could not start either, so throwing
+    // breaks no existing application. On other outdated runtimes a single process works, so we only
+    // warn.
     if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
     settings.logger.warn(problem)
   }

@@ -47,7 +47,7 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   node.add(new Reachability(node))
   // Warn when a process of another application contacts us. Skip the warning if we do not look for
   // peers on the network, because nothing is misconfigured then. The other application is just
-  // looking for the previous owner of our port.
+  // trying to reach a process that used our port before us.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
     node.membership.otherApps.add((host) => {
       logger.warn(

@@ -9,9 +9,9 @@ export interface Watcher {
   readonly timeoutMs: number
   readonly stuckMs: number
   /**
-   * Reports the oldest task once it has run for over half of `timeoutMs`, so that the watcher can
-   * see what it is waiting for. Repeated at each check, and whenever one of the task's own calls is
-   * answered. Called with undefined when the task ends.
+   * Reports the object's oldest task once it has run for half of `timeoutMs`. The report is
+   * repeated at each check, and whenever a call that the task made is answered. When the task ends,
+   * this is called with undefined.
    */
   slow(task: Task | undefined): void
   /**

@@ -115,8 +115,8 @@ export class CallQueue implements Job {
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /**
-   * Queues a call from an object while this object is closing. The call runs only if `unblockLater`
-   * suspects a deadlock.
+   * Handles a call that some object's code makes while this object is closing. The call is queued,
+   * and runs only if `unblockLater` suspects a deadlock.
    */
   private readonly respondWhileClosing: Responder<DecodedCall> = (request, caller) =>
     this.admit(request, caller)

@@ -141,10 +141,10 @@ export class CloseQueue {
     // calls are waiting for may have arrived but not been read yet.
     await nextTurn(clock)
     const ended = before.filter((key) => !running.has(key)).length / before.length
-    // A blocked event loop can stretch a round, which makes `rounds` greater than 1. We cannot tell
-    // whether the `close` calls made progress during the block. So each test below makes the
-    // assumption that keeps the limit lower. `growth` assumes that they kept running, and the
-    // `STALLED` test assumes that they were paused.
+    // `rounds` exceeds 1 if a blocked event loop made the measurement take longer than planned. We
+    // cannot tell whether the `close` calls made progress during the block. To avoid raising the
+    // limit by mistake, `growth` assumes that they did, and the `STALLED` test assumes that they
+    // did not.
     const rounds = (clock.now() - begunAt) / ROUND_MS
     const growth = (ended / rounds) * (QUEUED_MS / ROUND_MS)
     const isLifted = clock.now() >= liftAt || (this.isGraceEnding && this.areIndependent)

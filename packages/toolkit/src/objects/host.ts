@@ -122,10 +122,10 @@ export class ObjectHost implements Feature {
     const cutAt = cutTime(this.node.clock.now(), deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
-    // The last process to leave still opens objects, but only for calls that other objects make.
-    // While a method runs without async tracking, we have to guess that every call comes from it.
-    // Stop guessing at `cutAt`. Otherwise one hanging method would keep us opening objects until
-    // the deadline, when they are dropped.
+    // The last process to leave still opens objects, but only for calls that other objects make. If
+    // a method started without `AsyncLocalStorage`, we cannot recognize its calls, so we allow all
+    // calls while it runs. Stop doing that at `cutAt`. Otherwise one hanging method would let us
+    // open objects right up to the deadline, and we would have to drop them.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
     this.withdraw([...this.definitions.keys()], cutAt, deadline)
     return this.untilEmpty(deadline)

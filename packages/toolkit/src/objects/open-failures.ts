@@ -49,9 +49,9 @@ export class OpenFailures {
     if (this.keys.has(key)) return true
     const streak = this.streaks.get(name)
     if (streak === undefined || streak.failures < FAILURES_TO_TRIP) return false
-    // Still accept every `interval`-th object, to find out whether `open` works again. A timer
-    // would not do: if new objects are rare, it would send every one of them to this failing
-    // process. Counting requests keeps us within our fair share.
+    // Still accept every `interval`-th object, to find out whether `open` works again. Count
+    // requests instead of using a timer. If new objects are rare, a timer would expire before each
+    // one, and this failing process would accept them all.
     const interval = this.node.view.joined.length * Math.min(streak.failures, LONGEST_BACKOFF)
     return ++streak.declined % interval !== 0
   }

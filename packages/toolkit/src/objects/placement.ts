@@ -10,7 +10,10 @@ export interface ObjectId {
   readonly name: string
   readonly id: string
   readonly key: string
-  /** The handler name that a process announces if it can host this type: `DEFINES + name`. */
+  /**
+   * `DEFINES + name`. A process announces a handler with this name to show that it can host objects
+   * of this type.
+   */
   readonly defines: string
 }
 
@@ -183,8 +186,9 @@ export class Placement {
         throw new HearsayError('ERR_HANDLER', text, cause, false)
       }
       const isListed = this.directory.entriesOf(key).some((entry) => entry.member === member)
-      // The process lists the object, so `open` is probably just slow. Ask again at once. If `open`
-      // threw during a pause between our requests, we would miss its error.
+      // The process has announced that it has the object, so `open` is probably just slow. Ask
+      // again at once. If `open` threw during a pause between our requests, we would miss its
+      // error.
       if (code === 'ERR_TIMEOUT' && isListed) return true
       result = { outcome: 'unable', problem: `${member} does not answer.` }
     }

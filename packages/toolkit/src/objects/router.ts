@@ -222,9 +222,9 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Whether to reject a call so that this process can finish its shutdown. If no other process can
-   * open the object, each new call could make us open it again. We then allow only calls that
-   * objects make, and only while `canReopen` is true.
+   * Whether to reject a call because this process is leaving and no other process can open the
+   * object. New calls could keep reopening the object here, and the shutdown would not finish. So
+   * we accept only calls that objects make, and only while we can still reopen the object.
    */
   private isShutOut(object: ObjectId, isNested: boolean): boolean {
     if (!this.placement.isLast(object)) return false
@@ -373,9 +373,9 @@ export class ObjectRouter implements Feature {
 }
 
 /**
- * Lets a call from an object's `close` reach that same object. For example, A's `close` calls B,
- * and B calls A. Returns the entry for A's special handler, or undefined for an ordinary call. The
- * directory does not track this entry, so we end it at once to prevent its reuse.
+ * Routes a call back to the closing object that caused it. For example, A's `close` calls B, and B
+ * calls A. Returns an entry for the handler that A keeps open for such calls, or undefined for any
+ * other call. The directory does not track this entry, so we end it at once to prevent its reuse.
  */
 function entryOfOrigin({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
   if (origin?.[0] !== key) return undefined

@@ -29,7 +29,7 @@ export class Task {
   onAnswer: (() => void) | undefined
   /**
    * This task's unanswered calls to objects, oldest first. A call is missing if we could not tell
-   * which task made it.
+   * which task made it. `changedAt` is when this map last changed.
    */
   private unanswered: Map<Call, ObjectId> | undefined
   private changedAt = 0

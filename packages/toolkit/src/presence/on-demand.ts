@@ -6,8 +6,9 @@ import { isChange } from '../node/members/member-state-wire.ts'
 import type { ClusterNode } from '../node/node.ts'
 
 /**
- * A process announces that it tracks keys in a presence with a member state entry: this prefix plus
- * the presence's name. If it stops tracking and starts again, the entry gets a new value.
+ * A process sets a member state entry to announce that it tracks keys in a presence. The entry's id
+ * is this prefix plus the presence's name. If the process stops tracking and starts again, the
+ * entry gets a new value.
  */
 const ROOM = 'room:'
 /**

@@ -16,8 +16,9 @@ export function applicationClock(): Clock {
     const source = 'clock' in globalThis.setTimeout ? globalThis.performance : performance
     if (source !== performance) {
       const leadMs = source.now() - real
-      // Jump ahead by as much as the fake clock has gained on the real one since the last call. If
-      // the fake clock is new, add its whole reading, since it started at 0.
+      // The test may have advanced its fake clock faster than real time since our last call. Jump
+      // ahead by the difference. A newly installed fake clock started at 0, so add its whole
+      // reading.
       skippedMs += Math.max(0, leadMs - (last?.source === source ? last.leadMs : -real))
       last = { source, leadMs }
     }

@@ -7,8 +7,8 @@ export interface Reporter {
 }
 
 /**
- * The application may have signal listeners of its own. After our shutdown, we wait this long for
- * them to finish. If a developer is waiting, as after Ctrl-C, we wait only `HURRIED_MS`.
+ * The application may have signal listeners of its own. After our shutdown, we wait at most this
+ * long for them to finish. If a developer is waiting, as after Ctrl-C, the limit is `HURRIED_MS`.
  */
 const WAIT_MS = 5_000
 const HURRIED_MS = 250

@@ -64,8 +64,8 @@ export const streamLimits = {
   streams: 10_000,
   /**
    * How many calls and readers may wait for a reply at once. The limit leaves room for other
-   * requests on the connections between processes. One stream may take only half of the available
-   * places: if other streams use 4,000, it gets 3,000.
+   * requests on the connections between processes. One stream may use only half of what the other
+   * streams leave free. For example, if they use 4,000 of the 10,000, it may use 3,000.
    */
   waiting: 10_000,
 } as const
@@ -97,7 +97,10 @@ export interface StreamId {
 
 export interface Pull extends StreamId {
   readonly from: number
-  /** The holder stops adding chunks once the page has reached this size. Default: `PAGE_BYTES`. */
+  /**
+   * The page ends with the chunk that brings it to this size. Default: `PAGE_BYTES`, which is also
+   * the maximum.
+   */
   readonly maxBytes?: number
 }
 

@@ -63,15 +63,15 @@ interface PulledPage extends Omit<Page, 'chunks'> {
 }
 
 /**
- * The timeout for requests that may go unanswered: asking all processes for a stream, and telling
- * former holders to drop it.
+ * The timeout for asking all processes whether they have a stream, and for telling them to drop a
+ * replaced stream. It is short, because we carry on without a process that does not answer.
  */
 export const PATIENCE_MS = 500
 const FIND_MS = 10_000
 const RETRY_MS = 100
 /**
- * How long a reader pauses before it retries after an overload. Either process may be overloaded.
- * The holder may refuse a pull after a stall, or we may lack the memory for a chunk.
+ * How long a reader pauses before it retries after an overload. Either the process that has the
+ * stream refused our request, as it may after being blocked, or we had no memory for the chunk.
  */
 const REFUSED_MS = 500
 const MOST_FAILED_PULLS = 3

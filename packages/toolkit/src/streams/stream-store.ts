@@ -173,9 +173,10 @@ export class StreamStore implements Feature {
   }
 
   /**
-   * Whether there is room for another stream. Running streams will grow, so we set aside an average
-   * stream's size for each of them. This reserve is only a guess, so it never exceeds the memory
-   * actually in use. It therefore refuses nothing until the budget is about half full.
+   * Whether there is room for another stream. Running streams will grow, so we reserve the average
+   * size of a finished stream for each of them. This reserve is only a guess, so we cap it at the
+   * memory in use. While less than about half of the budget is in use, the reserve therefore fits
+   * in the rest.
    */
   private hasRoom(key: string, bytes: number): boolean {
     const { share, logs } = this

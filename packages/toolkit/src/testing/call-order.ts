@@ -33,7 +33,7 @@ export class CallOrder {
       topic: this.onResult({ subscribe: announce, publish: ordered }),
       limiter: this.onResult({ take: ordered }),
       // A write must start at once, so that this process can read the value right after the call.
-      // Unlike the calls above, it does not wait until the peers know of new handlers and
+      // Unlike an `ordered` call, it does not wait until the peers know of new handlers and
       // subscriptions.
       map: this.onResult({ set: delivered, delete: delivered }),
     })

@@ -8,7 +8,8 @@ export interface ReaderHost {
   /** For each running `for await` loop, the function that ends it. */
   readonly readers: Set<() => void>
   /**
-   * Resolves when the next time slice begins. The application's topics get no messages until then.
+   * Yields to the event loop, and resolves when application code may run again. The application's
+   * topics get no messages until then.
    */
   nextSlice(): Promise<void>
   warn(text: string): void

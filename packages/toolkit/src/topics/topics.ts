@@ -86,9 +86,9 @@ export class Topics implements Feature {
   }
 
   /**
-   * Warns about an unhandled gap, but only on an adapter's topic. The application cannot listen for
-   * gaps there, so it would not learn of the loss otherwise. On its own topics it can use the `gap`
-   * event.
+   * Warns that messages may have been lost on a topic that an adapter, such as Socket.IO's, uses
+   * internally. The application cannot listen for `gap` events there. Its own topics cause no
+   * warning, because it can listen on those.
    */
   private onUnhandledGap(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node

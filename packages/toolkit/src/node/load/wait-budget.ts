@@ -58,9 +58,9 @@ export class WaitBudget {
   begin(name: string, dataBytes = 0): Wait | undefined {
     const account = this.accountOf(name)
     const bytes = CALL_BYTES + dataBytes
-    // Even if each call uses a new name, this feature may take only three quarters of the memory
-    // for calls. `admit` compares its second argument with the free memory, so a third of our total
-    // allows three parts used to one part free.
+    // Limit this feature to three quarters of the memory for calls, even if each call uses a new
+    // name. `admit` refuses when its second argument reaches the free memory. A third of our total
+    // reaches it when we use 75% and 25% is free.
     if (!this.share.admit(bytes, Math.max(account.bytes, this.bytes / 3))) return undefined
     this.bytes += bytes
     account.calls++

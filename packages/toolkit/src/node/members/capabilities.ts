@@ -47,7 +47,10 @@ const CAPABILITIES = {
   // Since 0.4.
   /** Like `limiterBatches` (binary batches of requests), but for NestJS's throttler. */
   throttlingBatches: { entry: 'throttling' },
-  /** Like `limiterAsks` (asking whether counters were handed over), but for NestJS's throttler. */
+  /**
+   * The member asks its peers whether they have handed over the counters of NestJS's throttler. It
+   * also answers that question.
+   */
   throttlingAsks: { entry: 'throttling-asks' },
   /**
    * The member makes a test claim on request, which shows whether two processes use the same lease

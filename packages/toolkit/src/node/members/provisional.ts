@@ -84,8 +84,8 @@ export class ProvisionalFailures {
   }
 
   /**
-   * The members whose failure is still unconfirmed, except those that were leaving anyway. If they
-   * come back, they can take over from a leaving process.
+   * The members whose failure is still unconfirmed, and that had not begun to leave. If such a
+   * member comes back, it can take over from a leaving process.
    */
   get staying(): string[] {
     return [...this.byName].flatMap(([name, { wasLeaving }]) => (wasLeaving ? [] : name))

@@ -14,7 +14,7 @@ const LEAVING = 'ends'
 /**
  * The id of a member state entry that means "I have joined, but I may not know all older
  * processes". A short network outage could be hiding them. The process removes the entry once it
- * has ruled that out.
+ * has ruled that out, or when joining times out.
  */
 export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'

@@ -93,7 +93,8 @@ export class Inbox implements Job {
   /** The queued entries whose `done` callback has not been called yet. */
   private readonly awaited = new Queue<Entry>()
   /**
-   * Each callback resumes a `for await` loop that has a message, but ran out of time in its slice.
+   * Callbacks that resume paused `for await` loops. A loop pauses so that it does not block the
+   * event loop.
    */
   private readonly loops = new Queue<() => void>()
   private readonly backlogs = new Set<Receiver>()
@@ -199,8 +200,8 @@ export class Inbox implements Job {
     keep(entry, clock.now())
     entry.callbacksMsBefore = slices.callbacksMs
     // One topic may use half of the memory for messages, and all topics together three quarters.
-    // The rest is for `for await` loops and map changes. `admit` compares its second argument with
-    // the free memory, so a third of our total allows three parts used to one part free.
+    // The rest is for `for await` loops and map changes. `admit` refuses when its second argument
+    // reaches the free memory. A third of our total reaches it when we use 75% and 25% is free.
     const fits = share.admit(entry.bytes, Math.max(entry.receiver.backlogBytes, this.bytes / 3))
     if (!fits) share.add(entry.bytes)
     this.entries.push(entry)

@@ -23,8 +23,8 @@ export interface AskOptions {
 export interface Route {
   pick(): string | undefined
   /**
-   * True while this process is still joining. If `pick` finds no member then, a peer that we have
-   * not met yet may still have the handler.
+   * True if this process has found peers, but has not finished joining. `pick` may then find no
+   * member only because we do not know all peers and their handlers yet.
    */
   isIncomplete?(): boolean
   /** The key that the member must own. */

@@ -193,8 +193,8 @@ export class AddressJoiner {
 
   /**
    * Decides whether to scan a host's fallback ports although we already have peers, and records the
-   * scan. Our peers may all be workers on our own machine, so we may still be missing the processes
-   * on that host. Most scans find nothing, so they are rate-limited.
+   * scan. Our peers may all be workers on our own machine. So a host without a known member may
+   * still run processes that we have not found. Most scans find nothing, so they are rate-limited.
    */
   private admitPortSearch(host: string): boolean {
     const hasMember = this.list.members.some((each) => each.host === host)

@@ -246,8 +246,8 @@ export class MemberHost {
 
   private announce(): void {
     const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck, ...this.store }
-    // `map: true` tells the peers that this process keeps a replica of the maps. If the caller
-    // supplied the gossip member, that member sets the flag itself when it has a replica.
+    // `map: true` tells the peers that this process keeps a replica of the maps. A `Memberlist`
+    // that the caller supplied sets this flag itself, if it has a replica.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
 }

@@ -12,8 +12,8 @@ export interface MemberThread {
   stop(): Promise<void>
   /**
    * Whether the gossip thread has posted a `notice` that the main thread has not read yet. A notice
-   * means that we are missing another process's map writes. After being blocked, the main thread
-   * may read its sockets before it reads the gossip thread's messages.
+   * means that we must fetch a peer's map writes before we work under a lease. After being blocked,
+   * the main thread may read a lease grant from a socket before it reads the notice.
    */
   hasUnreadNotice?(): boolean
 }

@@ -25,9 +25,9 @@ export const StoreUse = {
   /** The member runs a release before 0.5, which announces its store only in its member state. */
   unknown: 0,
   /**
-   * Other processes can grant leases without waiting for this member. That holds if it makes no
-   * lease decisions. It also holds if it uses a coordinator, but has registered all its leases with
-   * its peers.
+   * Other processes can grant leases without waiting for this member. Either the member takes no
+   * part in granting leases, or it uses a coordinator and has registered all its leases with its
+   * peers.
    */
   harmless: 1,
   peers: 2,

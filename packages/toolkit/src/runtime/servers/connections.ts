@@ -191,8 +191,9 @@ export class Connections {
     // Ignore a request that the shutdown itself has cut off, because a warning about it was already
     // logged.
     if (this.isEnded) return
-    // A shutdown need not wait for these handlers. Event streams and long polls may never end. A
-    // pipe stops when its client disconnects, but never ends the response.
+    // A shutdown must not wait for a response that may never end, such as an event stream or a long
+    // poll. The same goes for a response that a stream is piped into. The pipe stops when the
+    // client disconnects, and does not call `end`.
     if (isSubscription(exchange) || response.listenerCount('unpipe') > 0) return
     this.abandoned.add(nameOf(exchange), response, isReceived && !response.headersSent)
   }

@@ -11,9 +11,7 @@ const QUIET_MS = 2
  * forever.
  */
 const LONGEST_SETTLE_MS = 250
-/**
- * On a slow network, `settle` needs a longer time limit. It gets time for this many one-way trips.
- */
+/** On a slow network, `settle` gets extra time: enough for this many one-way trips. */
 const LONGEST_SETTLE_TRIPS = 12
 /**
  * After this many events, the real event loop gets a turn, so that the test runner's timeout can
