@@ -67,9 +67,10 @@ export class Refusals {
 
   /**
    * Call this if a message about a key's reset may have been lost before `at`. Cached refusals may
-   * then be wrong, so they are rechecked with their owners when used. The reset may be slow to
-   * reach the owner too, so an answer only ends the rechecks once `SETTLE_MS` has passed since
-   * `at`.
+   * then be wrong, so they are rechecked with their owners when used.
+   *
+   * The owner may learn of the reset up to `SETTLE_MS` after `at`. So a refusal keeps being
+   * rechecked until its owner has confirmed it after that time.
    */
   doubt(at: number): void {
     this.doubtsUntil = Math.max(this.doubtsUntil, at + SETTLE_MS)

@@ -43,8 +43,9 @@ interface Reserve {
   /** `spendUntil` on the wall clock, which keeps running while the machine is suspended. */
   spendUntilWall: number
   /**
-   * When this entry is dropped. By then the key's window has ended at the owner, even with clock
-   * drift. If the reserve covers only part of the window (`validMs`), the end of that part applies.
+   * The time at which this entry is dropped. It is late enough that the key's window has ended at
+   * the owner, even with clock drift. If the reserve was granted for only part of the window
+   * (`validMs`), the entry is kept only until that part has ended.
    */
   endsAt: number
 }

@@ -7,9 +7,9 @@ const operations: readonly Operation[] = ['add', 'set', 'adjust', 'extend', 'del
 const NUMBERED = 8
 
 /**
- * Creates a codec for rate limit operations. An adapter's operation has no limit of its own, but
- * may carry its library's limit (`hostLimit`). That value is sent in the limit field, as a negative
- * number.
+ * Creates a codec for rate limit operations. Some adapters let their library enforce the limit.
+ * Their operations have no `limit`, but may carry the library's limit as `hostLimit`. That value is
+ * sent in the limit field, as a negative number.
  */
 const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => ({
   write(writer, { key, cost, limit, hostLimit, windowMs, operation, at }) {

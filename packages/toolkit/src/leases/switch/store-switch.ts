@@ -191,8 +191,9 @@ export class StoreSwitch {
   }
 
   /**
-   * Whether this process is leaving, and may leave behind only processes without the coordinator. A
-   * remaining member counts as such a process if it has not announced its store yet.
+   * Whether this process is leaving, and may be the last one that has the coordinator. False if no
+   * other process stays. A member that has not announced its store yet is assumed to have no
+   * coordinator.
    */
   private get leavesToVoter(): boolean {
     const { membership, state, view, phase } = this.parts.node

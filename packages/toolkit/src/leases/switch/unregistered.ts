@@ -9,23 +9,23 @@ import { STUCK_MS } from '../../runtime/member/messages.ts'
 /**
  * The shortest wait for a member's leases to expire, however short they are. A member whose event
  * loop is blocked for less than this resumes before the wait ends. So a process without a
- * coordinator cannot take its names meanwhile.
+ * coordinator cannot take over its leases meanwhile.
  */
 const SHORTEST_WAIT_MS = 10_000
 const NEVER = Number.NEGATIVE_INFINITY
 const FOR_EVER = Number.POSITIVE_INFINITY
 
 /**
- * Until when a member may renew its leases at the coordinator alone, depending on its condition.
- * The wait for those leases to expire starts at that time. `former` is the previous result for the
- * same member.
+ * Each function returns the last time at which a member in that condition may renew its leases at
+ * the coordinator alone. The wait for those leases to expire starts at that time. `former` is the
+ * previous result for the same member.
  */
 const RENEWS_UNTIL = {
   running: () => FOR_EVER,
   blocked: (now: number, former = FOR_EVER) => Math.min(former, now - STUCK_MS),
   /**
-   * A failed member renews nothing from now on. It may only be paused, though, so we still wait for
-   * its leases to expire.
+   * We assume that a failed member renews nothing from now on. It may only be paused, though, so we
+   * still wait for its leases to expire.
    */
   failed: (now: number, former = FOR_EVER) => Math.min(former, now),
   /**

@@ -57,7 +57,8 @@ export class Progress {
   private owners = NOBODY
   private stage: Stage = 'empty'
   /**
-   * Identifies the owners that `stage` refers to. Once the owners change, `stage` is out of date.
+   * A hash of the list of key owners, taken when `stage` was last reported. Once the owners change,
+   * `stage` is out of date.
    */
   private stageView = ''
   /**
@@ -99,8 +100,9 @@ export class Progress {
 
   /**
    * Records how far this process has got with its handover. Other processes normally ask for that
-   * with a request. So we update the member state only when the stage `empty` or `left over` begins
-   * or ends. While an older peer cannot ask, we announce every stage.
+   * with a request, so the member state need not show every stage. But they rely on an announced
+   * `EMPTY` or `MOVING`, so those values are always kept up to date. While an older peer cannot
+   * ask, we announce every stage.
    */
   report(stage: Stage): void {
     const { capabilities, state } = this.node
@@ -141,9 +143,9 @@ export class Progress {
     const { capabilities, state } = this.node
     const { name, handler } = this.scope
     const progress = state.get(member, name)
-    // A member that announces no progress normally has no entries for our keys. But some algorithms
-    // pick their owners by a request handler. A member that has this handler and announces nothing
-    // runs an older release, and may hold our entries at any time.
+    // A member that announces no progress normally has no entries for our keys. NestJS's throttler
+    // is the exception: its keys are owned by the members that have its request handler. If such a
+    // member announces no progress, it runs an older release, and may hold our entries at any time.
     if (progress === undefined)
       return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY

@@ -16,10 +16,10 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 // is a Lamport time, and OWNER names the owner whose answer is late.
 
 /**
- * Marks a forwarded count request. It takes the place of the hash with which the receiver normally
- * checks that both sides see the same key owners. The receiver skips that check, so requests cannot
- * be forwarded in circles. It forwards the operations again only if the owners change before it has
- * counted them.
+ * Marks a forwarded count request. A normal request carries a hash of the list of key owners
+ * instead, and is forwarded if the receiver's hash differs. A forwarded request skips that check,
+ * so it cannot travel in circles. It is forwarded again only if the owners change before the
+ * receiver has counted it.
  */
 export const FORWARDED = ''
 

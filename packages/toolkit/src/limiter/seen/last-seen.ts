@@ -104,8 +104,8 @@ export class LastSeen {
   /** Called when the end of a key's window had to be guessed. */
   onGuess: ((key: string) => void) | undefined
   /**
-   * Called when a key's entry changes, except through an answer from its owner. The listener checks
-   * whether the current owner has to be sent the count.
+   * Called when a count is recorded that did not come in an owner's answer. The key's current owner
+   * may lack that count, so the listener checks whether to send it.
    */
   onWrite: ((key: string) => void) | undefined
   readonly logicalClock: LogicalClock
@@ -222,12 +222,12 @@ export class LastSeen {
 
   /**
    * Counts an operation locally, because the key's owner did not answer. The processes may be cut
-   * off from each other too, so each allows only its share of the limit. Its first operation may
-   * exceed that share.
+   * off from each other too, so each allows only its share of the limit. Only a process's first
+   * operation in a window may cost more than that share.
    *
-   * Adapters pass no limit, because their library compares the count with its own limit. We could
-   * enforce a share there only by reporting too high a count, and we do not. The library may block
-   * a client for a long time, so it must see only real hits.
+   * Some adapters pass no limit, because their library compares the count with its own limit. No
+   * share applies to their operations, because enforcing it would mean reporting too high a count.
+   * The library may block a client for a long time, so it must see only real hits.
    */
   countAlone(made: Take, processes: number): Counted {
     const now = this.clock.now()
@@ -375,9 +375,10 @@ export class LastSeen {
   /**
    * Returns the key's unconfirmed `set` or `delete`, if we should send it to the given owner.
    *
-   * Suppose that another process sent it to owner A, and the key then moved to B. B may have
-   * received the result without its logical time, and would apply the operation a second time. So
-   * we leave it to that other process, unless we have counted operations on the key since.
+   * Suppose that process P sent a `set` to owner A, and the key then moved to B. B may have
+   * received the resulting count without the logical time of the `set`. If we sent the `set` to B,
+   * it would be applied twice. So we leave that to P, unless we have counted operations on the key
+   * since.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -522,10 +523,12 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 }
 
 /**
- * Whether the count that we had as the key's owner (`state`) should replace its entry in
- * `LastSeen`. An entry that we built from unanswered operations is a guess, so a higher count or a
- * block replaces it. An entry from a later owner stays even if it is lower, because the key may
- * have been set or deleted since.
+ * Whether to replace a key's entry in `LastSeen` with `state`, our count from when we owned the
+ * key.
+ *
+ * An entry that we built from unanswered operations is a guess, so a higher count or a block
+ * replaces it. But if a new owner has reported the entry's count, we keep it even if it is lower.
+ * The key may have been set or deleted since we owned it.
  */
 function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
   return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)

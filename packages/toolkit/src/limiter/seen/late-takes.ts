@@ -59,8 +59,8 @@ interface UndecidedTakes {
  * normally longer than a round trip. So if A and B both count a key locally, the later one has
  * already received the other's announcement, provided that they are connected.
  *
- * If each has received the other's, a Lamport clock decides whose operations came first. Otherwise
- * both might count the other's operations first, and refuse all their own.
+ * If each has received the other's, a Lamport clock decides whose operations came first. Without
+ * that order, both might count the other's operations first, and refuse all their own.
  */
 export class LateTakes {
   private readonly node: ClusterNode

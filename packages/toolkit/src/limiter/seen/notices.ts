@@ -137,9 +137,9 @@ export class Notices {
     const others = remembering.filter((member) => member !== caller)
     this.sendChanges(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
-      // The process whose operations we are counting gets most notices only after our answer. If it
-      // read a notice first and then timed out, it would count its operations twice. Urgent notices
-      // and those of deleted keys need not wait. They report a `set` or `delete`, so their counts
+      // The caller must get our answer before a notice whose count includes its operations. If it
+      // read the notice first and then timed out, it would count them twice. Urgent notices and
+      // those of deleted keys need not wait. They report a `set` or `delete`, so their counts
       // include no earlier operations.
       const waits = ([key]: Change): boolean =>
         key !== urgentKey && this.table.keyStateOf(key) !== undefined

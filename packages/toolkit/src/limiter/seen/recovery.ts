@@ -22,8 +22,8 @@ export class CountRecovery {
   private readonly seen: LastSeen
   private readonly notices: Notices
   /**
-   * Identifies the owners at the start of the latest pass of `run`. Undefined if `run` has to go
-   * through all keys again.
+   * Lets `run` skip its pass over the keys while the owners stay the same. It is the value of
+   * `view` when the latest pass began, or undefined if a new pass is needed.
    */
   private doneView: string | undefined
   private isRunning = false

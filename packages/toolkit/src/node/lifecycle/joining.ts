@@ -307,10 +307,11 @@ export class Joining implements Feature {
   }
 
   /**
-   * Whether we can rule out that a network outage hides older processes from us. It is enough to
-   * meet a process that has already ruled that out. Otherwise the oldest known process decides. An
-   * address that refuses connections may be unused, or cut off by an outage. So that process waits
-   * until the refusals have lasted longer than a short outage would.
+   * Whether we can rule out that a network outage hides older processes from us.
+   *
+   * An address that refuses connections may be unused, or cut off by an outage. So the oldest known
+   * process waits until the refusals have lasted longer than a short outage would. The other
+   * processes are sure as soon as they meet a process that is sure.
    */
   private isSure(): boolean {
     const { view, self } = this.node

@@ -113,8 +113,8 @@ export class Shutdown {
 
   /**
    * Whether the shutdown should wait for an SSE response, because it may be forwarding a stream
-   * from `cluster.streams`. We cannot know that for sure. A developer who uses Ctrl-C or a file
-   * watcher should not have to wait for a guess, so it is false then.
+   * from `cluster.streams`. That is only a guess. So we skip the wait when a developer stops the
+   * process with Ctrl-C or a file watcher.
    */
   private get isRelaying(): boolean {
     const { connections } = this.servers

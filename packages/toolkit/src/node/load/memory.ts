@@ -103,10 +103,10 @@ export class Share {
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
   /**
-   * Lets `isUnderPressure` keep watching a topic or handler that is close to its own limit. When
-   * `admit` sees such a user, it stores here how many bytes all other users hold. The rest of the
-   * share's bytes then count as that user's. Cleared once that rest is no longer close to the
-   * limit.
+   * Lets `isUnderPressure` keep watching a topic or handler that is close to its own limit. Suppose
+   * that `admit` sees such a topic. It stores here how many bytes the share holds apart from that
+   * topic. Subtracting this from `bytes` later gives an estimate of the topic's size. The value is
+   * cleared when the estimate is no longer close to the limit.
    */
   private othersBytes: number | undefined
 
