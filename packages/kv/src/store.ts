@@ -280,8 +280,8 @@ export interface KvStats extends DeprecatedStats {
   /** Keys that this member dropped because the other members had deleted them long ago. */
   readonly dropped: number
   /**
-   * Keys that this member wrote again to restore them on another member. That member had lost the
-   * keys, and there was no evidence that anyone had deleted them.
+   * Keys that this member wrote again to restore them on another member. That member seemed to have
+   * lost the keys, and there was no evidence that anyone had deleted them.
    */
   readonly rewritten: number
   /**

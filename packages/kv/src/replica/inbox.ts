@@ -28,9 +28,10 @@ interface Fetch {
  */
 export class IncomingWrites {
   /**
-   * Counts the pushes that brought an old value. Another member may have deleted such a value and
-   * forgotten the tombstone. A running comparison can overlook the value if it arrives midway. So
-   * the comparison does not merge the peer's history if this count has changed.
+   * Counts the pushes that brought an old value, which a peer may have deleted long ago. If such a
+   * value arrives during a comparison, the comparison may overlook it. Merging the peer's history
+   * would then hide that we have missed the delete. So `Comparisons` skips the merge if this count
+   * has changed.
    */
   oldPushes = 0
   private readonly core: ReplicaCore

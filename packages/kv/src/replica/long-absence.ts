@@ -92,8 +92,8 @@ export class LongAbsence {
     const first = writes.at(0)
     if (first?.origin.name !== peer.name) return
     // Estimate when the write was made. A timestamp in the future is useless for that. So is the
-    // arrival time, since this process may have been frozen. Fall back on the time of the peer's
-    // last prompt answer.
+    // arrival time, since this process may have been frozen. Fall back on the last time that the
+    // peer answered a status message promptly.
     const ms = first.ms < this.core.time + this.core.settings.maxSkewMs ? first.ms : peer.answeredMs
     if (!this.isYoung({ ms })) return
     if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return

@@ -26,9 +26,10 @@ export class OwnWrites {
   /** The sequence number of the last local write that can no longer be undone. */
   settledNumber = 0
   /**
-   * The sequence number of the last local write that replaced an old value (see `mayBeDeleted`).
-   * Until that write is stored, a disk failure can bring the old value back. A peer may have
-   * deleted that value long ago, so `Comparisons.mergeHistory` waits for this write.
+   * The sequence number of the last local write that replaced an old value (see `mayBeDeleted`). A
+   * peer may have deleted that value long ago. If the disk refuses our write, the value returns,
+   * and a merged history would hide that we have missed the delete. So `Comparisons.mergeHistory`
+   * waits until this write is stored.
    */
   hidingNumber = 0
   undone = 0

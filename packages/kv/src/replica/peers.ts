@@ -9,8 +9,9 @@ export class ReplicaPeer {
    */
   clockLead: number | undefined
   /**
-   * When the peer last answered a status message promptly, by the replica's time. Its messages were
-   * not delayed at that moment. So a push that arrives afterwards cannot be much older than this.
+   * When the peer last answered a status message promptly, by our corrected clock (`core.time`).
+   * Its messages were not delayed at that moment. So a push that arrives afterwards cannot have
+   * been sent much earlier than this.
    */
   answeredMs = 0
   /**

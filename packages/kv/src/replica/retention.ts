@@ -103,17 +103,17 @@ export class Retention {
   }
 
   /**
-   * Whether this tombstone should be gone by now, either because of its age or to make room. A
-   * write with a value is judged like a tombstone of the same age.
+   * Whether this tombstone is due to be forgotten, because it is too old or its room is needed. For
+   * a write with a value, returns the answer for a tombstone of the same age.
    */
   isForgotten(write: Write, time: number): boolean {
     return endOf(write) + this.settings.tombstoneLifeMs <= time || this.isForgottenEarly(write)
   }
 
   /**
-   * Whether this write may have been replaced without a trace. Expired keys are evicted up to the
-   * time `horizon`. So a write from before that time may have had a successor that expired and was
-   * evicted.
+   * Whether this write may have been replaced without a trace. Keys that expired up to the time
+   * `horizon` are evicted. If this write is older than that, a later write of its key may have
+   * expired and been evicted.
    */
   isBehindHorizon(write: Write, time: number): boolean {
     return write.ms <= this.horizon && time < this.horizon + this.settings.tombstoneLifeMs

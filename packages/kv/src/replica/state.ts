@@ -166,8 +166,8 @@ export class ReplicaState {
    */
   hasRoomToDelete(key: string): boolean {
     const current = this.entries.get(key)
-    // Deleting an expired key does cost room. The expired entry can be evicted at any time, so its
-    // space counts as free. The delete's tombstone would have to stay.
+    // Deleting an expired key needs room. The expired entry can be evicted at any time, so its
+    // space counts as free. The tombstone of a delete cannot be evicted so soon.
     if (current !== undefined && (current.hasValue || current.isDelete)) return true
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key)
     return this.blindBytes + bytes <= (this.blindBytes + this.room) * BLIND_SHARE
@@ -206,9 +206,9 @@ export class ReplicaState {
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
-    // Ignore a tombstone that is old enough to be forgotten. Keep it out of the history too,
-    // because the value that it removed may still reach us. `LongAbsence` can drop that value only
-    // while we count this write as missed.
+    // Ignore a tombstone that is old enough to be forgotten, and do not record it as received. The
+    // value that it removed may still reach us. `LongAbsence` drops such a value only if it sees
+    // that we have missed a write that could have removed it.
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
     // The history may show that we received this write before. If its key has no value now,
     // something has removed the write since. That is so even if the key has a tombstone, because
@@ -227,8 +227,8 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
-    // Deletes of absent keys have a limit of their own (`BLIND_SHARE`). A stored delete does not
-    // say whether its key was absent, so assume that it was.
+    // `BLIND_SHARE` limits the room for an operator's deletes of keys that this member did not
+    // have. A stored delete does not say whether the key existed, so count it against that limit.
     write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)

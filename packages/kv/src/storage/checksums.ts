@@ -61,9 +61,9 @@ export class Checksums {
   }
 
   /**
-   * Returns copies of about `count` keys, chosen at random. The bucket order supplies the
-   * randomness. A key's chance is proportional to the size of its record, and a key may occur more
-   * than once.
+   * Returns copies of about `count` keys. The sample is random, because a seeded hash spreads the
+   * keys over the buckets. A key's chance is proportional to the size of its record, and a key may
+   * occur more than once.
    */
   sample(count: number): Buffer[] {
     const keys: Buffer[] = []

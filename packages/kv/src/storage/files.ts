@@ -15,9 +15,9 @@ export function confirmedPath(path: string): string {
 }
 
 /**
- * A database that is open for writing. Two records let the next start detect lost data. `write`
- * updates the ledger, a count and checksum of all records. `confirm` updates the witness, a file
- * with the number of the last batch.
+ * A database that is open for writing. It keeps a ledger and a witness, so that the next start can
+ * detect lost data. The ledger is a count and checksum of all records, which `write` updates. The
+ * witness is a file with the number of the last batch, which `confirm` updates.
  */
 export class Files implements AsyncDisposable {
   database: Database

@@ -144,8 +144,8 @@ export class NativeStore extends BaseStore implements KvStore {
   private readonly ackWaiters: AckWaiters
   private unreadable: UnreadableMembers | undefined
   /**
-   * The last member that went away while we were copying its keys. `ready` keeps waiting for this
-   * member until we have completed a copy from some peer (`hasCopied`).
+   * The last member that went away while we were copying its keys. `ready` treats its keys as still
+   * missing until we have completed a copy from some peer (`hasCopied`).
    */
   private lostSource: string | undefined
   private hasCopied = false

@@ -76,8 +76,8 @@ const bodies = {
     ),
     history,
     /**
-     * If the responder's store is small, it saves a new member a round trip. For each hash tree
-     * group in which the requester has nothing, it includes its `writes` right away.
+     * A responder with a small store includes `writes` right away, which saves a new member a round
+     * trip. These are its writes in the hash tree groups where the requester has none.
      */
     evidence: optional(record({ ...responder, writes })),
   }),
