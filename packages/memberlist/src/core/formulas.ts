@@ -32,10 +32,10 @@ export function suspicionTimeoutMs(
 }
 
 /**
- * How many confirmations bring a suspicion's timeout down to its minimum. Every member except the
- * accuser and the suspect can confirm. If the cluster is too small to provide the confirmations,
- * the result is 0. With a `least` of 0, this is the rule of Go's `suspectNode`.
- * @param least the minimum result, as far as the cluster has enough members to confirm
+ * How many confirmations bring a suspicion's timeout down to its minimum. Go's `suspectNode`
+ * expects `multiplier` minus 2. Every member except the accuser and the suspect can confirm. If the
+ * cluster is too small to provide Go's number, the result is 0, as in Go.
+ * @param least raises Go's number to this, but not beyond the number of members that can confirm
  */
 export function expectedConfirmations(multiplier: number, members: number, least: number): number {
   const others = Math.max(0, members - 2)
@@ -74,9 +74,9 @@ export function pushPullIntervalMs(intervalMs: number, members: number): number 
 const HONEST_INCARNATION = 2 ** 31
 
 /**
- * The highest incarnation that we accept for a new member if the message came over TCP. For
- * ourselves, we accept `maxIncarnationJump` more. There is no limit when a member reports its own
- * incarnation over TCP.
+ * The highest incarnation that we accept for a new member if the message came over TCP. In a
+ * message about ourselves, we accept `maxIncarnationJump` more. There is no limit when a member
+ * reports its own incarnation over TCP.
  *
  * The limit is higher than for UDP, so that an attacker cannot lock out an honest member. Suppose
  * that a forged accusation uses the highest plausible incarnation. The member refutes it with the

@@ -4,8 +4,8 @@
  */
 const FIRST = 16
 /**
- * Each successful liveness check (a ping) refills the budget for admitting members unchecked. Each
- * refill is this many times larger than the previous one: 16, 128, 1,024 and so on.
+ * Each successful liveness check (a ping) refills the budget for admitting members unchecked, and
+ * multiplies its size by this factor. The initial 16 thus becomes 128, then 1,024, and so on.
  */
 const GROWTH = 8
 const LASTS_MS = 30_000

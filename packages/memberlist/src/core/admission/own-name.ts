@@ -30,10 +30,10 @@ const MOVE_TIMEOUTS = 10
  */
 export class OwnName {
   /**
-   * Whether we may switch to another address of this machine when the other members list us there.
-   * If false, they have to switch to our advertised address instead. They do that only if the
-   * listed address stops answering. So we treat the listed address as another process's, and stop
-   * answering pings for our name.
+   * Whether we may change our advertised address. This matters when the other members list us at
+   * another address of this machine. They keep that address for as long as it answers. If we may
+   * not adopt it, we treat it as another process's and stop answering pings for our name. That
+   * makes them switch to our advertised address.
    */
   mayMove = true
   private readonly core: Core

@@ -156,7 +156,8 @@ export class StateMerge {
 
   /**
    * Whether this process has connected to itself. The reply to a join always lists its sender. So
-   * if we are the only member listed, we are the sender. Read this only after `apply`.
+   * if we are the only member listed, we are the sender. Other replies may omit their sender, so
+   * the result is reliable only for a join. Read this only after `apply`.
    */
   get isFromSelf(): boolean {
     const { nodes, node } = this
