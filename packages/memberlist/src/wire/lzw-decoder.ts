@@ -46,7 +46,7 @@ export class LzwDecoder {
    * which will be the next byte that we output.
    */
   private newest = END
-  /** The next entry of `starts` to fill in. */
+  /** The index in `starts` at which we record where the next code's output begins. */
   private slot = END + 1
 
   /** @param maxOutputBytes more output than this is refused as `too-large` */

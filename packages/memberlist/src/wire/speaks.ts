@@ -102,9 +102,9 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
 }
 
 /**
- * Whether the metadata may belong to a member with a toolkit older than 0.5. Such a member takes a
- * failure report as proof that a process has exited, and stops waiting for its vote on a lease. A
- * false report is therefore unsafe.
+ * Whether the metadata may belong to a member with a toolkit older than 0.5. Members grant leases
+ * by a vote, and such a member stops waiting for a voter as soon as it is declared failed. It is
+ * therefore unsafe to declare a running process failed.
  */
 export function takesFailureAsProof(meta: Uint8Array): boolean {
   const hasLinks = splitMeta(meta).speaks?.links !== undefined
