@@ -157,9 +157,9 @@ export class SerfEngine {
   private mergeIntents(now: number, { intentTimes, left }: State): void {
     for (const [name, time] of intentTimes) {
       if (!left.has(name)) this.takeIntent(now, { type: 'join', name, time, prune: false })
-      // A leave from a push/pull gets the peer's Lamport time plus one, so skip members that we
-      // already list as left. Otherwise the time would grow with every push/pull, until the old
-      // leave overrode a later join.
+      // We apply the leave one tick after the time in the peer's state. Skip members that we
+      // already list as left, or each push/pull would add another tick. The old leave would
+      // eventually override a later join.
       else if (this.members.get(name)?.status !== 'left') {
         this.takeIntent(now, { type: 'leave', name, time: time + 1, prune: false })
       }
