@@ -1,8 +1,8 @@
 import type { Checked, Checker } from './checker.ts'
 
 /**
- * The limit on an engine's pending timers has two parts. The fixed part covers periodic tasks, the
- * engine's own probe and relayed pings. The part for each known member covers suspicions.
+ * An engine may have this many pending timers for its periodic tasks, its own probe and relayed
+ * pings. Suspicions need timers too, so the limit grows with the number of known members.
  */
 const OWN_TIMERS = 64
 const TIMERS_FOR_EACH_MEMBER = 8

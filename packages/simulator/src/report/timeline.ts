@@ -57,8 +57,8 @@ const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
 const MAX_FAULTS = 2_000
 /**
- * A recorder that is given a member starts to record packets this long before its `fromMs`. Without
- * a member, it starts at the first fault that hits one.
+ * If the caller chooses the member and the time to show, packets are recorded from this much
+ * earlier. Otherwise recording starts when a fault first hits a member.
  */
 const LEAD_MS = 1_000
 

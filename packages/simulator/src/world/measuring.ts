@@ -12,7 +12,10 @@ export class Measuring {
   bootstrapMs: number | undefined
   convergenceMs: number | undefined
   private readonly crashes: CrashWatch[] = []
-  /** The crashes that some observer has not noticed yet, by the index of the crashed member. */
+  /**
+   * The crashes that some observer has not noticed yet, by the index of the crashed member. A
+   * restart removes the entry.
+   */
   private readonly open = new Map<number, CrashWatch>()
   private viewChanges = 0
   private readonly wronglyFailed: Uint32Array
