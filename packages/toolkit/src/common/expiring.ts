@@ -7,8 +7,9 @@ import type { Budget } from '@hearsay/memberlist/links'
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
 /**
- * Other users of the memory budget may exhaust it, but a map can still grow to this many entries.
- * `bound` applies regardless. An entry whose `extraBytes` grow can also still cause an eviction.
+ * A map may grow to this many entries even if others have used up the shared memory budget. A
+ * smaller map can still evict: when it reaches its own size limit, or when an entry grows while the
+ * budget is used up.
  */
 const MIN_ENTRIES = 256
 

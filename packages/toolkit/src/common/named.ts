@@ -25,7 +25,8 @@ export class Named<Item extends { readonly isInUse: boolean }> {
   private idleNames = this.idle.keys()
   private sweepAt = SWEEP_THRESHOLD
   /**
-   * The sweep in progress. It ends after `left` more entries, so new entries cannot keep it going.
+   * The current search for unused objects. `left` counts the entries still to check, so that newly
+   * added entries cannot keep the search going.
    */
   private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
   private readonly sweepLater: () => void

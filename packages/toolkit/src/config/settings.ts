@@ -224,8 +224,8 @@ export function clusterSettings(
     app,
     ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
     // A test run must not take the port of a crashed development process, whose peers still try to
-    // reach it there. `Neighbours` reports such ports only for other Git checkouts. Pass '' as our
-    // checkout, so that it reports them for every checkout.
+    // reach it there. `Neighbours` avoids such ports, but skips those of its own Git checkout. We
+    // pass '' as the checkout, so that it skips none.
     ...(discovery.by === 'nobody' && discovery.isTest && { neighbours: new Neighbours(app, '') }),
     name: given.name ?? environment['HEARSAY_NAME'],
     discovery,

@@ -20,9 +20,9 @@ interface Latest {
   readonly cacheId: string
   readonly stamp: number
   /**
-   * We cannot tell whether a change with a stamp up to this value is the newest. It may be older
-   * than a change that had no stamp, or whose stamp we have discarded. The cache then deletes the
-   * key instead of applying the change.
+   * Changes with a stamp up to this value may be outdated, so the cache deletes the key instead of
+   * applying them. We cannot be sure of their order, because an earlier message had no stamp or we
+   * have discarded its stamp.
    */
   readonly unsureUpTo: number
   /** Whether several caches have changed the key. */

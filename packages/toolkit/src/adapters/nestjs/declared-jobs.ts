@@ -46,8 +46,9 @@ function jobsOf(instance: object): Job[] {
 }
 
 /**
- * Names the jobs of each instance. Processes use a job's name to claim its runs, so only one of two
- * jobs with the same name would run. Duplicate names are reported to `report.clash`.
+ * Names the jobs of each instance. Processes use a job's name to claim its runs. If two jobs share
+ * a name and are due at the same time, only one of them runs. So duplicate names are reported to
+ * `report.clash`.
  * @param instances maps each instance to the name of its module
  * @throws HearsayError ERR_CONFIG
  */

@@ -79,11 +79,12 @@ const MAX_RESTORED = 50_000
 export const MAX_RESERVE = 1_000
 
 /**
- * How long a process may spend hits that it has reserved in advance. It may spend one at the last
- * moment, so reserved hits count for this long plus the ttl.
+ * A process can reserve hits in advance, and then spend them without asking the key's owner. This
+ * returns how long it may do so. It may spend a hit at the last moment, so reserved hits count for
+ * this long plus the ttl.
  *
- * The time never exceeds the duration of a block. The end of a block clears the count, and a hit
- * that was spent after that would go uncounted.
+ * A reservation must not outlast a block of the key. The end of a block clears the count, so a hit
+ * spent after that would go uncounted.
  */
 export function reserveMs({ ttlMs, blockMs }: Hit): number {
   return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)

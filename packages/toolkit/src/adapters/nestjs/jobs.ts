@@ -45,8 +45,9 @@ export class Jobs implements ClusterJobs {
   private readonly cronJobs = new CronJobs()
   private names = new Map<object, Map<Job, string>>()
   /**
-   * The names of the jobs that use `oncePerCluster`. `watch` warns about any other job from
-   * `addCronJob`. Undefined after that warning, or if no method has `@OncePerCluster`.
+   * The names of the jobs that are wrapped in `oncePerCluster`. A job from `addCronJob` that is not
+   * listed here runs in every process, so we warn about it once. Undefined when this check is off:
+   * after the warning, or if no method has `@OncePerCluster`.
    */
   private guarded: Set<string> | undefined = new Set()
   private stopWatching: CancelTimer | undefined

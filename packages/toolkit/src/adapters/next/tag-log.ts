@@ -27,13 +27,13 @@ interface Revalidation {
   /** The id of the process that revalidated the tag. That process ignores the record. */
   readonly by: string
   /**
-   * How often this map key has been written. A record with 0 is meant only for processes that start
-   * later, and running processes ignore it.
+   * How often this map key has been written. Running processes ignore a record in which this is 0.
+   * Only processes that start later apply it.
    */
   readonly writes?: number
   /**
-   * The number of the first write that stored this tag under this key. Keys are reused for other
-   * tags, and a receiver uses this number to notice that it has missed one.
+   * The value of `writes` when this map key began to hold this tag. Keys are reused for other tags.
+   * If a receiver has not seen the write just before this one, it may have missed the previous tag.
    */
   readonly since?: number
 }
@@ -47,9 +47,9 @@ interface Slot {
 
 const MAX_RECORDS = 10_000
 /**
- * Limits the number of stored revalidations: we allow one per 8 KiB of the memory budget for
- * records. A revalidation needs only about a tenth of that, so most of the budget stays free for
- * other records.
+ * We store at most one revalidation per 8 KiB of the memory budget for records. A revalidation
+ * really needs only about a tenth of those 8 KiB, so most of the budget stays free for other
+ * records.
  */
 const SHARE_BYTES_PER_RECORD = 8_192
 

@@ -128,8 +128,8 @@ export class BroadcastLog {
     for (;;) {
       const oldest = this.entries.get(this.firstIndex)
       if (oldest === undefined) return
-      // Leave memory for other namespaces and for sessions. A busy log may grow only until it is
-      // three times as large as the budget's remaining free memory.
+      // A busy log must leave memory for other namespaces and for sessions. So it takes at most
+      // three quarters of the memory that it could use.
       if (oldest.at >= now - this.keepMs && this.entries.size <= MAX_BROADCASTS) {
         if (this.bytes <= 3 * this.share.room) return
         this.share.refuse()

@@ -8,8 +8,8 @@ export interface Position {
   /** When the client was at this position, in milliseconds since the epoch. */
   readonly at: number
   /**
-   * Where to resume for a sender that is not listed in `seen`. We assume that the client has missed
-   * that sender's broadcasts from this time on.
+   * `seen` lists only recently active senders. For any other sender, we assume that the client has
+   * missed the broadcasts that arrived from this time on.
    */
   readonly since: number
   /** The sequence number of the last broadcast of each sender. */

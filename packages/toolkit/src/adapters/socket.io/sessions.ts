@@ -59,8 +59,8 @@ export class Sessions {
     const { queue, share } = this
     for (let oldest = queue.first; oldest !== undefined; oldest = queue.first) {
       if (oldest.endsAt > now && queue.size <= MAX_SESSIONS) {
-        // Leave memory for the broadcast log, which follows the same rule. The sessions may grow
-        // only until they are three times as large as the budget's remaining free memory.
+        // The sessions must leave memory for the broadcast log. So they take at most three quarters
+        // of the memory that they could use. The log follows the same rule.
         if (this.bytes <= 3 * share.room) return
         share.refuse()
       }

@@ -70,9 +70,9 @@ export class DatabaseDiscovery implements Discovery {
   }
 
   /**
-   * Reads the addresses in the expired member rows, and caches them. This database may be a clone
-   * or a restored backup. The rows may then belong to processes that still use the original. We try
-   * to join those processes for `LISTED_MS`, as long as we would try a killed process.
+   * Reads the addresses in the expired member rows, and caches them. If this database is a clone or
+   * a restored backup, those processes may still be running and using the original. So we try to
+   * join them, but only for `LISTED_MS`. A killed process stays listed for that long too.
    */
   readExpired(): Promise<string[]> {
     this.expired ??= this.table.expired(new AbortController().signal).catch((error: unknown) => {

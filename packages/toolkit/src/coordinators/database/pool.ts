@@ -17,8 +17,8 @@ const PROBE_MS = 1_000
 const CANCEL_INTERVAL_MS = 500
 /**
  * How long to wait for a cancelled statement to end before closing its connection. The wait doubles
- * each time that cancelling has no effect. A stalled server may keep the closed sessions, so
- * replacing them quickly could use up its connections.
+ * each time that cancelling has no effect, because the server may be up but unable to react. It may
+ * then keep the closed sessions, so replacing them quickly could use up its connections.
  */
 const patienceMs = backoff(2_000, 64_000)
 const CLOSE_MS = 500
@@ -310,9 +310,9 @@ export class Pool<Connection extends PooledConnection> {
 
   private release(connection: Connection): void {
     if (!connection.isClosed) this.idle.push(connection)
-    // The reply that just arrived may trigger a renewal, which must go out before the application
-    // blocks the event loop again. Wait one tick, so that queued jobs do not take this connection
-    // first.
+    // The reply that just arrived may trigger a lease renewal. That renewal must be sent before the
+    // application blocks the event loop again. So ordinary jobs wait one tick, which lets the
+    // renewal take this connection first.
     if (this.urgent.size > 0) this.dispatch()
     else realTimers.nextTick(() => this.dispatch())
     this.cancelTrim ??= systemClock.after(IDLE_MS, () => this.trim())

@@ -127,9 +127,9 @@ export class KubernetesLeases implements LeaseStore {
   ): Promise<boolean> {
     const attempt: Decide<boolean> = async (record) => {
       if (record?.holder !== storedName(holder)) return false
-      // Until its first renewal, a lease's token is the Lease's resource version. That version also
-      // changes when a controller adds a label, which would look like a lost lease. So trust our
-      // cached token as long as hearsay has not written the Lease again.
+      // Until the first renewal, we read the token from the Lease's resource version. But that
+      // version also changes when a Kubernetes controller adds a label, and the token would no
+      // longer match. So use the cached token unless hearsay has written the Lease since.
       const known = this.seen.get(name)?.record
       if ((known?.writeId === record.writeId ? known : record).token !== token) return false
       return (await change(record)) || CHANGED
