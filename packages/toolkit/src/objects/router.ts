@@ -358,8 +358,8 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * Before a process exits, it asks its callers whether they are done with it. This answers once we
-   * know that it is leaving, and none of our calls to it is in flight.
+   * A leaving process that has opened objects asks the members whether they are done with it. This
+   * answers once we know that it is leaving, and none of our calls to it is in flight.
    */
   private async untilDoneWith(asking: Asking): Promise<void> {
     const { view, clock } = this.node

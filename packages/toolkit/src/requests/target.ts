@@ -36,8 +36,8 @@ export function nameOf(to: Target | undefined): string | undefined {
 }
 
 /**
- * Whether a request should wait for joining to finish. Agents never join, and a process without
- * peers has nothing to wait for.
+ * Whether a request should wait for joining to finish. An agent's node is never started, so it
+ * would never finish joining. A process without peers has nothing to wait for.
  */
 function isJoining({ isStarted, phase, membership }: ClusterNode): boolean {
   return isStarted && phase === 'joining' && membership.peers.length > 0

@@ -34,8 +34,8 @@ export class StreamLog implements StreamId {
   end: End | undefined
   expiresAt = Number.POSITIVE_INFINITY
   /**
-   * True once another process has taken over a copy of the stream. This log keeps serving its
-   * readers until this process exits.
+   * True once another process has taken over a copy of the stream. This log still serves its
+   * readers afterwards.
    */
   isHandedOver = false
   private readonly grown: Condition

@@ -103,7 +103,7 @@ export class VirtualProcess {
     return { ...this.runtime.traffic }
   }
 
-  /** Blocks the main thread. The member's thread goes on answering probes. */
+  /** Blocks the main thread. If the member has a thread of its own, it goes on answering probes. */
   block(durationMs: number): void {
     this.runtime.clock.block(durationMs)
   }

@@ -107,7 +107,7 @@ export class Topic<Data> {
    * Sends a message to every subscribed process, including this one. Resolves with the number of
    * receivers once every connection has accepted the message. If a process does not keep up, the
    * call waits for it for a second. Later calls do not wait for that process while it stays behind.
-   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_CLOSED; nothing was sent then
+   * @throws HearsayError ERR_CONFIG, ERR_DATA, ERR_TOO_LARGE, ERR_CLOSED; nothing was sent then
    */
   publish(
     data: Data,

@@ -22,7 +22,10 @@ export const HEARTBEAT_MS = 500
  * safely from one store to the other. The value is gossiped, so it is part of the wire protocol.
  */
 export const StoreUse = {
-  /** The member runs a release before 0.5, which announces its store only in its member state. */
+  /**
+   * The member gossips no store. Either it has no links, or it runs a release before 0.5, which
+   * announces its store only in its member state.
+   */
   unknown: 0,
   /**
    * Other processes can grant leases without waiting for this member. Either the member takes no
@@ -32,7 +35,7 @@ export const StoreUse = {
   harmless: 1,
   peers: 2,
   /**
-   * The member uses its peers as the lease store, and holds a copy of some claims. It may be the
+   * The member uses its peers as the lease store, and has held a copy of some claims. It may be the
    * only process that still has them, so other processes must wait for it, or those claims could be
    * won again.
    */
@@ -210,7 +213,10 @@ export type FromMember =
       readonly type: 'absent'
       readonly name: string
       readonly how: 'left' | 'failed'
-      /** True if the failure may be a false alarm. Either `present` or `stays-failed` follows. */
+      /**
+       * True if the failure may be a false alarm. Either `present` or `stays-failed` follows,
+       * unless we leave first.
+       */
       readonly isProvisional?: boolean
     }
   | { readonly type: 'stays-failed'; readonly name: string }

@@ -28,6 +28,6 @@ export function answerNotices(list: Memberlist, postToNode: (message: FromMember
 }
 
 function send(list: Memberlist, to: string, text: string): void {
-  // Errors are ignored, because the sender repeats a notice until it is acknowledged.
+  // Errors are ignored, because the sender repeats an unacknowledged notice until its deadline.
   list.send(to, Buffer.from(text)).catch(() => undefined)
 }
