@@ -20,11 +20,11 @@ interface Refusal {
 }
 
 /**
- * Caches the refusals that came from the keys' owners, until each key's window ends. Only
- * `Limiter.reset` frees up a limit earlier, so the same answer holds for any call that costs more
- * than the remaining amount. A refused client that keeps trying therefore puts no load on other
- * processes, except for a recheck once a second while a reset may have been missed. When the cache
- * is full, some refusals are forgotten, and their owners are asked again.
+ * Caches the refusals that came from the keys' owners, until each key's window ends. Only a reset
+ * of the key, such as `Limiter.reset`, frees up a limit earlier. So the same answer holds for any
+ * call that costs more than the remaining amount. A refused client that keeps trying therefore puts
+ * no load on other processes, except for a recheck once a second while a reset may have been
+ * missed. When the cache is full, some refusals are forgotten, and their owners are asked again.
  */
 export class Refusals {
   /**

@@ -12,8 +12,8 @@ const COPY_BYTES = 40
 
 /**
  * An index of the keys in each map, which makes opening a map cheap. The store holds the encoded
- * values. The index caches the decoded form of values that the application has read, as long as
- * there is memory for them.
+ * values. The index caches the decoded form of values that the application has read or is listening
+ * for, as long as there is memory for them.
  */
 export class MapIndex {
   private readonly byPrefix = new SegmentedMap<string, SegmentedMap<string, Copy>>()

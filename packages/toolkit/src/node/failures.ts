@@ -6,7 +6,8 @@ import type { Logger } from '../config/settings.ts'
 /** Describes where an error that is passed to the `error` event was thrown. */
 export interface ErrorOrigin {
   /**
-   * The kind of callback that threw. `cluster` means a listener of `cluster.on`, or hearsay itself.
+   * The kind of callback that threw. `cluster` covers all other errors, such as those from a
+   * listener of `cluster.on`, from a shutdown hook, or from hearsay itself.
    */
   readonly source: 'topic' | 'presence' | 'map' | 'singleton' | 'object' | 'stream' | 'cluster'
   /**

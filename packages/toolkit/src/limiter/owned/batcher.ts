@@ -7,7 +7,10 @@ import type { OwnerPeers } from './peers.ts'
  */
 export const MAX_BATCH = 1_000
 
-/** A callback for the owner's result. It receives undefined if the owner did not answer in time. */
+/**
+ * A callback for the result of a rate limit operation. It receives undefined if the key's owner
+ * gave no usable answer in time.
+ */
 export type ResultCallback<Result> = (result: Result | undefined) => void
 /**
  * Sends a batch to a member. The function must call `deliver` exactly once for the whole batch. It

@@ -7,9 +7,9 @@ import { type Process, UNSURE } from '../members/view.ts'
 import type { ClusterNode } from '../node.ts'
 
 /**
- * `joinCluster` resolves at most this long after the node was created, even if the process is still
- * joining then. The call thus takes under five seconds, unless opening the node was slow (see
- * `join`).
+ * `join` resolves at most this long after the node was created, even if the process is still
+ * joining then. It can resolve later if opening the node was slow. The value is chosen so that
+ * `joinCluster` normally takes under five seconds.
  */
 const RESOLVE_MS = 4_500
 /**

@@ -16,7 +16,7 @@ export class Leaving {
    * could miss the idle moment before the next piece begins.
    */
   readonly idle: Condition
-  /** True once health reports `leaving`, although the process may still be serving normally. */
+  /** If true, `health()` reports `leaving`, although the process may still be serving normally. */
   isAnnounced = false
   /**
    * True if the process received a shutdown signal, and the signal did not come from a developer's

@@ -38,7 +38,7 @@ interface Application {
  * - `unhandled`: a signal arrived that has no other listener. The process stays a member until it
  *   exits.
  * - `handled`: a signal arrived that the application, Next.js or an agent handles, and will follow
- *   with `leave()`.
+ *   with `leave()`. This cause is also used when the node:cluster primary disconnects this worker.
  * - `leave`: `leave()` was called.
  */
 export type Cause = 'planned' | 'unhandled' | 'handled' | 'leave'
