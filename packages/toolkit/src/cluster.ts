@@ -41,8 +41,8 @@ import type { Topic } from './topics/topic.ts'
 import { Topics } from './topics/topics.ts'
 
 /**
- * These features answer requests from other processes, so they are created at once instead of on
- * first use.
+ * These features are created at once instead of on first use, because they answer requests from
+ * other processes or follow changes in the cluster.
  */
 const features = [Leasing, Limiters, Maps, Ownership, Presences, Streaming, Inspector]
 

@@ -21,7 +21,7 @@ interface Envelope {
 
 /**
  * A value in the replicated map of namespaces: the id of the bus that first used the namespace. If
- * the namespace had to be altered to form a valid key, the full namespace is stored with the id.
+ * the map key differs from the namespace, the full namespace is stored with the id.
  */
 type FirstUse = string | readonly [by: string, namespace: string]
 

@@ -28,7 +28,7 @@ export const errorCodes = [
   'ERR_DATA',
   /**
    * A value or a stream is larger than allowed, the maps are full, or this process has too many
-   * subscriptions. Nothing was sent.
+   * subscriptions. Nothing was sent, apart from a stream's earlier chunks.
    */
   'ERR_TOO_LARGE',
   /** The operation timed out. */
@@ -42,7 +42,8 @@ export const errorCodes = [
   'ERR_UNKNOWN_MEMBER',
   /**
    * The target member, or the process that held a stream, has left, failed or restarted. The code
-   * is also used for a stream that has expired. The handler may have run.
+   * is also used when the connection to the target broke, and for a stream that has expired. The
+   * handler may have run.
    */
   'ERR_MEMBER_GONE',
   /**

@@ -61,8 +61,8 @@ export class Relay<Message extends object> {
   }
 
   /**
-   * Resolves once every later message from the other processes will be received. Rejects if this
-   * process cannot join.
+   * Resolves when the connected processes know of this relay's subscription. Like `Channel.ready`,
+   * it waits only briefly for a process that does not answer. Rejects if this process cannot join.
    */
   async ready(): Promise<void> {
     await this.opened

@@ -57,8 +57,9 @@ export interface Entry {
    */
   version: number
   /**
-   * The limit that came with the key's latest hit in this process. It is not copied when the key
-   * moves to another process.
+   * The limit that came with the key's latest hit in this process. Before the first hit, `restore`
+   * may infer it from a count that was used up. It is not copied when the key moves to another
+   * process.
    */
   limit?: number
 }

@@ -210,7 +210,10 @@ export class TagLog {
     )
   }
 
-  /** Stores a revalidation under the slot's map key. Resolves with false if the map is full. */
+  /**
+   * Stores a revalidation under the slot's map key. Resolves with false if the map is full or the
+   * record is too large.
+   */
   private async write(slot: Slot, durations: Durations | undefined, step = 1): Promise<boolean> {
     slot.writes += step
     const { key, ...numbered } = slot

@@ -34,7 +34,7 @@ export interface Counter extends RateLimitOptions {
 
 /** The details of a library's limiter that the command `hearsay limit` needs. */
 export interface Rule {
-  /** The name that the application gave the limiter. */
+  /** The name that the application gave the limiter, or a default such as `flexible`. */
   readonly name: string
   /** The limit. It is not a number if the library computes it for each request. */
   readonly limit: unknown

@@ -6,8 +6,8 @@ import type { SavedSession } from './sessions.ts'
 /** Socket.IO's packet type for an event from `emit`. */
 export const EVENT = 2
 /**
- * Our own message type for sharing a session. Socket.IO ignores unknown types, and so do our
- * earlier releases.
+ * Our own message type for sharing a session. Socket.IO ignores unknown types, and so does our
+ * release 0.1, which does not know this type.
  */
 export const SESSION = 'session'
 

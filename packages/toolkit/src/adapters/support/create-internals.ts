@@ -15,8 +15,8 @@ import type { Topic } from '../../topics/topic.ts'
 import { Topics } from '../../topics/topics.ts'
 
 /**
- * Gives adapters access to the node and its features. Their topics, maps and other names get a
- * reserved prefix, so they cannot collide with the application's.
+ * Gives adapters access to the node and its features. The topics, presences, limiters and maps that
+ * they get here have a reserved prefix, so their names cannot collide with the application's.
  */
 export interface Internals {
   readonly node: ClusterNode

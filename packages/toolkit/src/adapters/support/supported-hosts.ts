@@ -1,6 +1,6 @@
 /**
- * The oldest and the newest supported release of each library that has an adapter. "8" includes
- * every 8.x.y.
+ * The oldest and the newest supported release of each library whose version an adapter checks. "8"
+ * includes every 8.x.y.
  */
 export const supportedHosts = {
   '@fastify/rate-limit': ['9', '11'],
