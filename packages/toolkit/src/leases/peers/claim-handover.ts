@@ -110,9 +110,8 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Starts searching for a new process that could take over the claims. The search begins at the
-   * start of the shutdown, while the processes that are stopping together with this one can still
-   * answer.
+   * Starts searching for a new process that could take over the claims. The search begins before
+   * the handover, while the processes that are stopping together with this one can still answer.
    */
   drain(): Promise<void> {
     if (this.node.isStarted) this.searchForNewcomer()

@@ -42,7 +42,7 @@ const BUSY_TICK_MS = 100
  * Connects the vote's state machine, which does no I/O, to the node.
  *
  * - Inputs: it passes messages, membership changes and ticks to the machine. Other classes pass
- *   theirs through `call` and `run`.
+ *   theirs mostly through `call` and `run`.
  * - Outputs: it is the machine's `Host`, and so provides the clocks and the process list, and sends
  *   the machine's messages and announcements.
  */

@@ -10,8 +10,8 @@ const RELEASE = 3
 const FORGET = 4
 
 /**
- * Tags for encoding a process id. The id is nearly always that of the link's sender or recipient,
- * and then the tag alone encodes it.
+ * Tags for encoding a process id. The id is often that of the link's sender or recipient, and then
+ * the tag alone encodes it.
  */
 const SENDER = 0
 const RECIPIENT = 1

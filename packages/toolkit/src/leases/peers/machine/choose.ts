@@ -4,7 +4,10 @@ import type { PeerLiveness } from './liveness.ts'
 export interface ChoiceParts {
   readonly host: Host
   readonly liveness: PeerLiveness
-  /** Returns how long a process's leases still last at this acceptor, or 0 if it has none. */
+  /**
+   * Returns how long a process's leases still last at this acceptor. The result is negative if they
+   * have expired, and 0 if the process has none.
+   */
   readonly leaseLeftMs: (id: string) => number
 }
 

@@ -66,7 +66,10 @@ export function entryOf(now: number, record: ClaimRecord): ClaimEntry {
 export class ClaimLog {
   size = 0
   bytes = 0
-  /** The position of the last write, which is also the cursor of a reader that is up to date. */
+  /**
+   * The log's latest position, which is also the cursor of a reader that is up to date. Each write
+   * advances it, and so does `Replication.shareTokens`.
+   */
   end = 0
   private readonly own: Origin
   private readonly origins = new Map<string, Origin>()

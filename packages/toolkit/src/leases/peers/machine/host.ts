@@ -14,7 +14,10 @@ export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
 export interface Peer {
   readonly id: string
   readonly host: string
-  /** Whether the process has finished joining. */
+  /**
+   * Whether the process has finished joining, and no longer suspects that an outage hides older
+   * processes from it.
+   */
   readonly isReady: boolean
   readonly isLeaving: boolean
 }

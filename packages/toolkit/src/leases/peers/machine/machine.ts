@@ -225,8 +225,9 @@ export class Machine {
   }
 
   /**
-   * Frees the leases of a process that has confirmed with its own `bye` message that it has left. A
-   * process sends that message only after its work has ended or been aborted.
+   * Frees the leases of a process that has confirmed with its own `bye` message that it has left.
+   * If that message reports unfinished work, the node waits for the process to exit before it calls
+   * this method.
    */
   onEnded(id: string): void {
     this.liveness.end(id)

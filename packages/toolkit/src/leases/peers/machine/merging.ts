@@ -44,7 +44,8 @@ export class Merging {
 
   /**
    * Starts handing this process's claims and fencing tokens to a new leader. Called when this
-   * process learns of an epoch that began without it, as on the other side of a network split.
+   * process learns of an epoch with a different `lineage` that began without it. An example is an
+   * epoch from the other side of a network split.
    */
   begin(former: Epoch, current: Epoch): void {
     const { liveness, replication } = this.parts

@@ -122,7 +122,8 @@ interface State {
   readonly end: number
   /**
    * The acceptors that the sender knows to have left. Each has either confirmed its exit with a
-   * `bye` message, or is also listed in `cutOff`.
+   * `bye` message, or is also listed in `cutOff`. Releases before 0.5 also list acceptors whose
+   * exit only gossip has reported.
    */
   readonly left: readonly string[]
   /**
