@@ -14,8 +14,8 @@ import type { Settings } from '@hearsay/memberlist'
 import { settingDefinitions, shown } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
-// Parsers for options and environment variables that are given as text. The agent uses the same
-// variables.
+// Parsers for options and environment variables that are given as text. The agent reads some of the
+// same variables, such as HEARSAY_KEY, with its own parsers.
 
 export interface Address {
   readonly host?: string
@@ -25,7 +25,8 @@ export interface Address {
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * Trims the variables, and drops the variables that Kubernetes generates for a Service named
+ * Trims and unquotes the `HEARSAY_` variables, and drops the empty ones. Also drops the `_PORT`
+ * variables that Kubernetes generates for Services, such as HEARSAY_PORT for a Service named
  * `hearsay`.
  */
 export function readEnvironment(given: Environment): Environment {

@@ -128,8 +128,8 @@ export interface JoinClusterOptions {
    */
   readonly settings?: Optional<Settings> | undefined
   /**
-   * The logger, or `false` for no logging. Default: one line at startup, and all warnings, on the
-   * console.
+   * The logger, or `false` for no logging. Default: the console, which gets one line at startup, an
+   * occasional status message, and all warnings.
    */
   readonly logger?: Logger | false | undefined
 }

@@ -35,9 +35,9 @@ export class Resources<Row> {
 
 /**
  * Returns the map through which `fence` reaches the coordinator that granted a lease. Each open
- * coordinator in this thread registers under an id, and puts that id in its leases' `resource`. The
- * map is global because a bundler may give `fence` and the coordinator separate copies of this
- * module.
+ * database coordinator in this thread registers under an id, and puts that id in its leases'
+ * `resource`. The map is global because a bundler may give `fence` and the coordinator separate
+ * copies of this module.
  */
 export function localWatchers<Watcher>(engine: string): Map<string | undefined, Watcher> {
   const shared = globalThis as Record<symbol, Map<string | undefined, Watcher> | undefined>

@@ -15,8 +15,9 @@ import type { ServerClock } from './server-clock.ts'
 /** How far the clocks of several API servers may differ without harm to a lease. */
 const SERVER_SKEW_MS = 30_000
 /**
- * The maximum number of cached Lease records. Evicting one only costs an extra request, or delays a
- * takeover.
+ * The maximum number of cached Lease records. Evicting one usually just costs an extra request, or
+ * delays a takeover. Before a lease's first renewal, it can also lose the lease's token (see
+ * `ifHeld`).
  */
 const MAX_REMEMBERED = 10_000
 const MAX_ATTEMPTS = 8

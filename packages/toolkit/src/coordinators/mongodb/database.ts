@@ -109,7 +109,7 @@ export class Database {
   /**
    * Runs work on the database. If the caller gives up, the work still counts against the connection
    * limit until the server has ended it.
-   * @param isUrgent true for renewals, which must not wait behind a burst of claims
+   * @param isUrgent true for calls such as renewals, which must not wait behind a burst of claims
    */
   run<Result>(
     work: (collections: Collections) => Promise<Result>,

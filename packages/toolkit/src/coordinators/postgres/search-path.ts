@@ -33,22 +33,23 @@ export interface Candidates {
   /** The names of the schemas to try, in this order. */
   readonly names: readonly string[]
   /**
-   * The schema of the session's search path, if SET has changed that path and we prefer the default
-   * schema. It is used for a warning. Undefined if the application already has rows in the default
-   * schema.
+   * The schema to name in a warning about an ignored `SET search_path`. That SET leads to this
+   * schema, but we prefer the schema that a new session would use. Undefined if no warning is
+   * needed, for example because the application already has rows in the preferred schema.
    */
   readonly passedOver?: string | undefined
 }
 
 /**
- * Returns the schemas to try. We normally use the default search path, and ignore one that was SET
- * on this session. But a pooler may set a path on purpose, and version 0.5 always used the
- * session's path. So we use the session's schema in three cases:
+ * Returns the schemas to try. We normally use the default schema: the one on the search path with
+ * which a session starts. We ignore a path that was SET on this session. But a pooler may set a
+ * path on purpose, and version 0.5 always used the session's path. So we use the session's schema
+ * in three cases:
  * - The startup options name it.
  * - Running processes of the application use it.
  * - The application has rows in it, and none in the default schema.
  *
- * We also fall back to it if the role may not use the default schema.
+ * If the role finds no readable tables in the default schema, the session's schema is the fallback.
  * @param options the connection's startup options, which a pooler may apply with SET
  */
 export async function candidateSchemas(
