@@ -44,8 +44,8 @@ export interface Take {
   readonly hostLimit?: number | undefined
   readonly windowMs: number
   /**
-   * When the operation was requested, on the caller's logical clock. If this is missing, the time
-   * of arrival is used.
+   * When the operation was sent to the key's owner, on the caller's logical clock. If this is
+   * missing, the time of arrival is used.
    */
   at?: number | undefined
 }
@@ -267,8 +267,8 @@ export class Counts {
       return
     }
     if (setAt > ownSetAt) this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
-    // Versions are only comparable if each is at least its count. Earlier releases break that rule,
-    // because they add 1 to the version whatever the cost.
+    // Versions are only comparable if each is at least its count. Releases up to 0.5 break that
+    // rule, because they add 1 to the version whatever the cost.
     const version = Math.max(copy.version, count)
     const own = this.entries.get(now, key)
     if (resetAfterMs > 0 && version > (own?.version ?? 0)) {

@@ -119,9 +119,10 @@ export class PeerStore implements LeaseStore {
   }
 
   /**
-   * Whether at least half of the members have never had a link to this process. Those members may
-   * have formed a cluster of their own, and both groups would then grant the same names. So this
-   * process asks for claims and new leases only if its own group is the larger one.
+   * Whether the members whose status has not reached this process are at least as many as the
+   * joined processes. Those members may have formed a cluster of their own, and both groups would
+   * then grant the same names. So this process asks for claims and new leases only if its own group
+   * is the larger one.
    */
   get isOutnumbered(): boolean {
     const { unknown, joined } = this.node.view

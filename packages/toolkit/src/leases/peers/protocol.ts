@@ -18,8 +18,9 @@ export const ANNOUNCEMENT = 'lease-leader'
  * leader of the vote. The value is that leader's `Epoch.lineage`, a number that differs between the
  * sides of a network split.
  *
- * After a split heals, processes wait for these confirmations before they make new claims.
- * Otherwise they could win a claim that was already won on the other side.
+ * After a split heals, the processes that switch to the other side's leader wait for these
+ * confirmations before they make new claims. Otherwise that leader could grant a claim that was
+ * already won on their side.
  */
 export const MERGED = 'lease-merged'
 

@@ -25,8 +25,9 @@ export const CLAIM_RETENTION_MS = 100_000
 
 /**
  * The maximum number of locks in a process, and separately of its singletons. It also limits how
- * many leases one call to a store acquires or releases. A renewal can name more leases, because it
- * covers all locks, singletons and objects of the process.
+ * many leases one call to a store acquires or releases, except for the last release as a process
+ * exits. A renewal can name more leases, because it covers all locks, singletons and objects of the
+ * process.
  */
 export const MAX_NAMES = 5_000
 

@@ -61,9 +61,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)
       if (!this.switch.asksPeers) return grants
-      // A process without the coordinator appeared during the request. We may already have gossiped
-      // that the peers know all our leases (`harmless`), but the peers do not know the leases just
-      // granted. That process could win the same names, so these grants must not be used.
+      // A process with no coordinator configured appeared during the request. We may already have
+      // gossiped that the peers know all our leases (`harmless`), but the peers do not know the
+      // leases just granted. That process could win the same names, so these grants must not be
+      // used.
       throw new Error('A process without the coordinator has just joined.')
     }
     // The code below reserves the names at the peers, and releases them when the signal aborts.
@@ -74,7 +75,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
       for (const [index, each] of requests.entries()) if (!grants[index]) void peers.release(each)
     }
     // If the coordinator hangs, release the names reserved at the peers when the call times out, so
-    // that processes without a coordinator can get those names.
+    // that processes with no coordinator configured can get those names.
     signal.addEventListener('abort', giveBack)
     try {
       // Reserve the names at the peers before asking the coordinator, because a lease at the peers

@@ -1,18 +1,18 @@
 // The state machine for switching between the peers' vote and a coordinator, as run by a process
-// that has the coordinator. It does no I/O.
+// that has the coordinator configured. It does no I/O.
 //
 // It upholds invariant 7 of docs/internals/leases.md: two processes that gossip connects must have
 // a store in common before both may win claims or leases. A "voter" is a process that has no
-// coordinator and relies on the vote alone, whether or not it is an acceptor. While a voter runs,
-// this process asks the peers as well as the coordinator, and the voter waits until this process
-// has registered its leases with the peers. The "mark" is the flag `isEstablished` in the
-// coordinator's record, which says that no voter runs.
+// coordinator configured and relies on the vote alone, whether or not it is an acceptor. While a
+// voter runs, this process asks the peers as well as the coordinator, and the voter waits until
+// this process has registered its leases with the peers. The "mark" is the flag `isEstablished` in
+// the coordinator's record, which says that no voter runs.
 
 /**
- * The states of a process that has a coordinator, as a deploy moves the cluster between the peers'
- * vote and that coordinator. With `asksPeers`, a name must be won and renewed at the peers as well
- * as at the coordinator. `reports` is the value that the process announces in its member state.
- * Every process that sees another one report `switching` asks the peers too.
+ * The states of a process that has a coordinator configured, as a deploy moves the cluster between
+ * the peers' vote and that coordinator. With `asksPeers`, a name must be won and renewed at the
+ * peers as well as at the coordinator. `reports` is the value that the process announces in its
+ * member state. Every process that sees another one report `switching` asks the peers too.
  */
 export const STATES = {
   /**
@@ -21,18 +21,19 @@ export const STATES = {
    */
   fresh: { asksPeers: false, reports: 'coordinator' },
   /**
-   * A process without the coordinator runs, and the peers do not know all of this process's leases
-   * yet.
+   * A process with no coordinator configured runs, and the peers do not know all of this process's
+   * leases yet.
    */
   registering: { asksPeers: true, reports: 'switching' },
   /**
-   * This process holds all of its leases at the peers too, so processes without the coordinator
-   * need not wait for those leases. It announces this (`StoreUse.harmless`) only in this state.
+   * This process holds all of its leases at the peers too, so processes with no coordinator
+   * configured need not wait for those leases. It announces this (`StoreUse.harmless`) only in this
+   * state.
    */
   registered: { asksPeers: true, reports: 'switching' },
   /**
-   * The last process without the coordinator has left or failed, and its leases are given time to
-   * expire.
+   * The last process with no coordinator configured has left or failed, and its leases are given
+   * time to expire.
    */
   draining: { asksPeers: true, reports: 'switching' },
   /**
@@ -53,7 +54,7 @@ export type State = keyof typeof STATES
 
 /** The inputs of the state machine: this process's observations at one moment. */
 export interface Facts {
-  /** Gossip or the member state shows a process without the coordinator. */
+  /** Gossip or the member state shows a process with no coordinator configured. */
   readonly hasVoter: boolean
   /**
    * Every lease that this process holds at the coordinator is also held at the peers, for at least
@@ -68,14 +69,17 @@ export interface Facts {
    */
   readonly hasOrphanedLease: boolean
   readonly hasUncopiedClaims: boolean
-  /** Another process still uses the peers' vote: it has no coordinator, or reports `switching`. */
+  /**
+   * Another process still uses the peers' vote: it has no coordinator configured, or reports
+   * `switching`.
+   */
   readonly othersSwitch: boolean
   /** The coordinator's record says that every process uses the coordinator. */
   readonly isMarked: boolean
   /**
-   * Processes without the coordinator may be running on the other side of a network split. This is
-   * assumed if we reach fewer than `minimum` processes while `isEstablished` is false in the
-   * coordinator's record.
+   * Processes with no coordinator configured may be running on the other side of a network split.
+   * This is assumed if we reach fewer than `minimum` processes while `isEstablished` is false in
+   * the coordinator's record.
    */
   readonly isCutOff: boolean
   /** This process has joined, and is not leaving. */
@@ -92,20 +96,20 @@ const always: Guard = () => true
  * means to win each claim and lease by their vote as well as at the coordinator.
  */
 export const TRANSITIONS: readonly Transition[] = [
-  // Ask the peers while a process without the coordinator (a voter) runs. Otherwise it could win a
-  // name at the peers that this process holds at the coordinator.
+  // Ask the peers while a process with no coordinator configured (a voter) runs. Otherwise it could
+  // win a name at the peers that this process holds at the coordinator.
   ['any', (facts) => facts.hasVoter && facts.isRegistered, 'registered'],
   ['any', (facts) => facts.hasVoter, 'registering'],
-  // Keep asking the peers for a while after the last process without the coordinator has gone. It
-  // may only be paused, and still hold a lease.
+  // Keep asking the peers for a while after the last process with no coordinator configured has
+  // gone. It may only be paused, and still hold a lease.
   //
   // Also, we may have gossiped that the peers know all our leases (`harmless`). Withdrawing that
-  // takes time, and meanwhile a new process without the coordinator may rely on it.
+  // takes time, and meanwhile a new process with no coordinator configured may rely on it.
   ['registering', always, 'draining', 'starts'],
   ['registered', always, 'draining', 'starts'],
-  // Restart the timer while some member's failure is unconfirmed. That member may be a process
-  // without the coordinator that is still running. It would keep renewing its leases at the peers,
-  // so they would outlast the timer.
+  // Restart the timer while some member's failure is unconfirmed. That member may still be running,
+  // and have no coordinator configured. It would keep renewing its leases at the peers, so they
+  // would outlast the timer.
   [
     'draining',
     (facts, timerRuns) => timerRuns && facts.hasProvisionalFailure,
@@ -125,16 +129,18 @@ export const TRANSITIONS: readonly Transition[] = [
   // Otherwise the coordinator would let those claims be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
   // Keep asking the peers while another process is switching, because it may know more than we do.
-  // It may have seen a process without the coordinator, or a claim that still has to be copied.
+  // It may have seen a process with no coordinator configured, or a claim that still has to be
+  // copied.
   ['any', (facts) => facts.othersSwitch, 'following'],
   // Stay `fresh` until we have seen `isEstablished` set in the coordinator's record. The next row
-  // treats a cleared flag as a sign that processes without the coordinator have appeared, and can
-  // end our leases. But the flag is also false in a new record, where it means no such thing.
+  // treats a cleared flag as a sign that processes with no coordinator configured have appeared,
+  // and can end our leases. But the flag is also false in a new record, where it means no such
+  // thing.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
-  // During a network split, processes without the coordinator may start on the other side and take
-  // the leases that we hold. We cannot see them. But a process on their side that has the
-  // coordinator clears `isEstablished` in the coordinator's record. While cut off, we read that
-  // record every second.
+  // During a network split, processes with no coordinator configured may start on the other side
+  // and take the leases that we hold. We cannot see them. But a process on their side that has the
+  // coordinator configured clears `isEstablished` in the coordinator's record. While cut off, we
+  // read that record every second.
   //
   // If the flag is cleared, require the peers' vote too. Our side has fewer than `minimum`
   // processes, so the vote renews nothing and our leases end.
@@ -148,7 +154,7 @@ export class SwitchMachine {
   askedPeersAt = Number.NEGATIVE_INFINITY
   /**
    * True if this process has relied on the coordinator alone, without the peers' vote. A process
-   * without the coordinator that returns from a network split may then have missed claims.
+   * with no coordinator configured may then have missed claims during a network split.
    */
   hasDecidedAlone = false
   private timerEndsAt = Number.NEGATIVE_INFINITY
@@ -168,8 +174,8 @@ export class SwitchMachine {
   }
 
   /**
-   * Applies one transition. Returns true if `draining` has just finished: the processes without the
-   * coordinator are gone, and their leases have had time to expire.
+   * Applies one transition. Returns true if `draining` has just finished: the processes with no
+   * coordinator configured are gone, and their leases have had time to expire.
    */
   step(now: number, facts: Facts): boolean {
     const [, , to, timer] = this.match(now, facts)
@@ -177,9 +183,10 @@ export class SwitchMachine {
     if (this.asksPeers(now, facts)) this.askedPeersAt = now
     if (timer === 'starts') this.timerEndsAt = now + this.drainMs
     if (!STATES[to].asksPeers) this.hasDecidedAlone ||= facts.isReady
-    // This process is cut off, while the processes without the coordinator carry on. Forget that we
-    // once relied on the coordinator alone. Otherwise, when the network split heals, we would tell
-    // those processes that they have missed claims, and they would stop claiming for no reason.
+    // A network split has cut this process off from the others, and the processes with no
+    // coordinator configured carry on. Forget that we once relied on the coordinator alone.
+    // Otherwise, when the network split heals, we would tell those processes that they have missed
+    // claims, and they would stop claiming for no reason.
     else if (facts.isCutOff) this.hasDecidedAlone = false
     this.state = to
     return hasDrained

@@ -13,36 +13,37 @@ import { type Report, UnregisteredMembers } from './unregistered.ts'
  */
 const ASSUMED_LEASE_MS = 15_000
 /**
- * How long a member on the other side of a network split needs to notice that processes without a
- * coordinator have started. Gossip cannot reach that member, so it finds out by polling its
- * coordinator.
+ * How long a member on the other side of a network split needs to notice that processes with no
+ * coordinator configured have started. Gossip cannot reach that member, so it finds out by polling
+ * its coordinator.
  */
 const NOTICE_MS = 3_000
 /** How long a gossip announcement needs to reach every connected member. */
 const SPREAD_MS = 5_000
 const TICK_MS = 500
 /**
- * The value of `announcedAt` in a process that has a coordinator. Such a process makes no
- * announcement. The value lies infinitely far in the past, so it never prolongs a wait for other
- * members' leases.
+ * The value of `announcedAt` in a process that has a coordinator configured. Such a process never
+ * announces that it relies on the peers' vote alone. The value lies infinitely far in the past, so
+ * it never prolongs a wait for other members' leases.
  */
 const NO_VOTER = Number.NEGATIVE_INFINITY
 /**
- * The value of `announcedAt` until this process has gossiped that it has no coordinator. Waits for
- * other members' leases are measured from that announcement, so none of them can end before it.
+ * The value of `announcedAt` until this process has gossiped that it has no coordinator configured.
+ * Waits for other members' leases are measured from that announcement, so none of them can end
+ * before it.
  */
 const NOT_YET = Number.POSITIVE_INFINITY
 
 const isWait = where(amount, (ms) => ms <= announcedLeaseMs(StoreUse.highest) + NOTICE_MS)
 
 /**
- * Makes a process without a coordinator wait before it wins claims and leases by the peers' vote.
- * It must wait while another member may hold a lease that only a coordinator knows. The gate tracks
- * such members by gossip, which still works when links are down.
+ * Makes a process with no coordinator configured wait before it wins claims and leases by the
+ * peers' vote. It must wait while another member may hold a lease that only a coordinator knows.
+ * The gate tracks such members by gossip, which still works when links are down.
  *
  * Gossip does not tell a new process about members that are already suspected or failed. The other
  * processes must therefore tell it how long to wait for those members. That is why processes with a
- * coordinator run the gate too.
+ * coordinator configured run the gate too.
  */
 export class PeersGate implements Gate {
   private readonly node: ClusterNode
@@ -50,13 +51,13 @@ export class PeersGate implements Gate {
   private readonly members = new UnregisteredMembers()
   /**
    * The members that have told this process that it missed claims. Their coordinator may have
-   * granted those claims while this process was cut off.
+   * granted those claims while a network split cut this process off from them.
    */
   private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
   /**
-   * When this process gossiped that it has no coordinator. Its waits for other members' leases are
-   * measured from this time.
+   * When this process gossiped that it has no coordinator configured. Its waits for other members'
+   * leases are measured from this time.
    */
   private announcedAt = NO_VOTER
   /**
@@ -95,7 +96,7 @@ export class PeersGate implements Gate {
 
   /**
    * Makes this process wait, before it wins claims or leases, for the members that may hold leases
-   * at a coordinator. Called at startup in a process that has no coordinator.
+   * at a coordinator. Called at startup in a process that has no coordinator configured.
    */
   becomeVoter(): void {
     const { clock, state, self } = this.node
@@ -163,9 +164,9 @@ export class PeersGate implements Gate {
       this.members.note(clock.now(), each.name, this.reportOn(each))
     this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
-    // Announcing that we have no coordinator makes every process with a coordinator ask the peers
-    // too. To spare them needless work, announce it only once this process is able to request
-    // claims and leases.
+    // Once we announce that we have no coordinator configured, every process that is configured
+    // with one asks the peers too. To spare them needless work, announce it only once this process
+    // is able to request claims and leases.
     const hasJoined = view.statusOf(membership.self.name)?.rank !== undefined
     if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
   }
@@ -176,9 +177,9 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * Announces how long a new process without a coordinator must wait before it wins claims or
-   * leases. This process also passes on the rest of any wait that it was told itself. The members
-   * that told it may be gone when the next process arrives.
+   * Announces how long a new process with no coordinator configured must wait before it wins claims
+   * or leases. This process also passes on the rest of any wait that it was told itself. The
+   * members that told it may be gone when the next process arrives.
    */
   private announceNewcomerWait(): void {
     const { clock, state } = this.node
@@ -196,8 +197,8 @@ export class PeersGate implements Gate {
   /**
    * Makes the wait for a failed member's leases apply to all future newcomers. The member may still
    * be running on the other side of a network split. The split can outlast every process that saw
-   * it begin, so the wait is announced for others to copy. Only processes with a coordinator and a
-   * `minimum` above 1 do this.
+   * it begin, so the wait is announced for others to copy. Only processes that are configured with
+   * a coordinator and a `minimum` above 1 do this.
    */
   private rememberSplit(waitMs: number): void {
     const { minimum, state, self } = this.node

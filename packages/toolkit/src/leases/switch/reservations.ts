@@ -11,7 +11,7 @@ type Holdings = Iterable<{ held: HeldLease; deadline: number; lost: Error | unde
  * While a deploy adds or removes the coordinator, some processes get their leases only by a vote of
  * the peers, and cannot see the coordinator's leases. So for each lease that this process holds at
  * the coordinator, this class also holds the same name by vote (a reservation). That stops a
- * process without the coordinator from getting the name.
+ * process with no coordinator configured from getting the name.
  */
 export class Reservations {
   private readonly peers: PeerStore
@@ -27,8 +27,8 @@ export class Reservations {
 
   /**
    * Whether each lease at the coordinator has a matching lease at the peers that lasts until the
-   * work's deadline. If the peers' lease ended earlier, a process without the coordinator could get
-   * the name while our work still runs (invariant 4 of docs/internals/leases.md).
+   * work's deadline. If the peers' lease ended earlier, a process with no coordinator configured
+   * could get the name while our work still runs (invariant 4 of docs/internals/leases.md).
    */
   get areComplete(): boolean {
     for (const { held, deadline, lost } of this.holdings) {

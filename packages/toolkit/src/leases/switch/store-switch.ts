@@ -49,17 +49,17 @@ export class StoreSwitch {
     this.stop = every(clock, TICK_MS, () => this.step())
     view.changes.add(() => this.step())
     state.watch(STORE, text, stepSoon)
-    // Update the state machine as soon as gossip shows a process without the coordinator, instead
-    // of waiting for `view.changes`. If our event loop was blocked, that process may have come and
-    // gone before that event fires. We would then miss the process, although its lease may still be
-    // valid.
+    // Update the state machine as soon as gossip shows a process with no coordinator configured,
+    // instead of waiting for `view.changes`. If our event loop was blocked, that process may have
+    // come and gone before that event fires. We would then miss the process, although its lease may
+    // still be valid.
     membership.present.add(({ storeUse }) => {
       if (announcesPeers(storeUse)) this.step()
     })
-    // A process without the coordinator may be returning from a network split. If we decided claims
-    // at the coordinator alone meanwhile, the peers have no record of them. That process could then
-    // win them again, so tell it that it has missed claims. Only a `minimum` above 1 promises
-    // safety in a split, so skip this otherwise.
+    // A process with no coordinator configured may be returning from a network split. If we decided
+    // claims at the coordinator alone meanwhile, the peers have no record of them. That process
+    // could then win them again, so tell it that it has missed claims. Only a `minimum` above 1
+    // promises safety in a split, so skip this otherwise.
     membership.on('join', ({ member: { name } }) => {
       if (!this.machine.hasDecidedAlone || minimum === 1) return
       const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
@@ -81,8 +81,9 @@ export class StoreSwitch {
   }
 
   /**
-   * Gossips how this process uses the stores. Processes without the coordinator wait until this
-   * process gossips `harmless` (the peers know all its leases), or until its leases have expired.
+   * Gossips how this process uses the stores. Processes with no coordinator configured wait until
+   * this process gossips `harmless` (the peers know all its leases), or until its leases have
+   * expired.
    */
   announce(): void {
     const { node, coordinator } = this.parts
@@ -96,7 +97,7 @@ export class StoreSwitch {
    *
    * The flag lets a new process win claims and leases before it has met any member. That is only
    * safe if every process uses the coordinator. So a process must know every member before it sets
-   * the flag, and clears it on seeing a member without the coordinator.
+   * the flag, and clears it on seeing a member with no coordinator configured.
    */
   async updateMark(): Promise<void> {
     const { node, agreement, joining } = this.parts
@@ -108,8 +109,8 @@ export class StoreSwitch {
 
   /**
    * Warns at shutdown if `isEstablished` should have been cleared in the coordinator's record, but
-   * may still be set. Processes without the coordinator cannot clear the flag, so this process may
-   * have been the last one that could.
+   * may still be set. Processes with no coordinator configured cannot clear the flag, so this
+   * process may have been the last one that could.
    */
   warnIfStillMarked(): void {
     const { agreement, node } = this.parts
@@ -121,13 +122,13 @@ export class StoreSwitch {
     const { machine } = this
     const { node, peers, reservations } = this.parts
     if (node.isClosed) return
-    // During startup, update the state machine so that it remembers having seen a process without
-    // the coordinator, but announce nothing yet.
+    // During startup, update the state machine so that it remembers having seen a process with no
+    // coordinator configured, but announce nothing yet.
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
     // Voting processes that have crashed may have had the only copy of some claims. That loss
-    // requires a warning (invariant 3 of docs/internals/leases.md). The peers normally warn when
+    // requires a warning (see "Recovery" in docs/internals/leases.md). The peers normally warn when
     // they replace such processes, but after the switch they may never replace them. So warn when
     // `step` reports that the old leases have expired.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
@@ -174,14 +175,15 @@ export class StoreSwitch {
   }
 
   /**
-   * Whether gossip shows a process without the coordinator. The member state alone would miss such
-   * a process if no link reaches it.
+   * Whether gossip shows a process with no coordinator configured. The member state alone would
+   * miss such a process if no link reaches it.
    */
   private get gossipShowsVoter(): boolean {
     const { membership, state, phase } = this.parts.node
     // An older release reports its store only in its member state, not by gossip. That state
     // normally arrives while we join. If it is still missing afterwards, we have to guess. Assume
-    // that the member has no coordinator if `isEstablished` is false in the coordinator's record.
+    // that the member has no coordinator configured if `isEstablished` is false in the
+    // coordinator's record.
     const isFirstUse = phase !== 'joining' && this.mark === false
     return membership.peers.some(
       ({ name, storeUse }) =>
@@ -191,9 +193,9 @@ export class StoreSwitch {
   }
 
   /**
-   * Whether this process is leaving, and may be the last one that has the coordinator. False if no
-   * other process stays. A member that has not announced its store yet is assumed to have no
-   * coordinator.
+   * Whether this process is leaving, and may be the last one that has the coordinator configured.
+   * False if no other process stays. A member that has not announced its store yet is assumed to
+   * have no coordinator configured.
    */
   private get leavesToVoter(): boolean {
     const { membership, state, view, phase } = this.parts.node

@@ -1,15 +1,15 @@
 // While a deploy adds or removes the coordinator, a member may hold leases that only the
-// coordinator knows. A process without a coordinator cannot see those leases, so it must win no
-// claim or lease meanwhile (invariant 7 of docs/internals/leases.md). It waits until the member has
-// registered them with the peers (the state `registered`), or until they have expired.
+// coordinator knows. A process with no coordinator configured cannot see those leases, so it must
+// win no claim or lease meanwhile (invariant 7 of docs/internals/leases.md). It waits until the
+// member has registered them with the peers (the state `registered`), or until they have expired.
 //
 // This file tracks the members to wait for. It does no I/O.
 import { STUCK_MS } from '../../runtime/member/messages.ts'
 
 /**
  * The shortest wait for a member's leases to expire, however short they are. A member whose event
- * loop is blocked for less than this resumes before the wait ends. So a process without a
- * coordinator cannot take over its leases meanwhile.
+ * loop is blocked for less than this resumes before the wait ends. So a process with no coordinator
+ * configured cannot take over its leases meanwhile.
  */
 const SHORTEST_WAIT_MS = 10_000
 const NEVER = Number.NEGATIVE_INFINITY
@@ -80,8 +80,8 @@ export class UnregisteredMembers {
   }
 
   /**
-   * Records that a member has failed. Returns how long a new process without a coordinator has to
-   * wait for that member's leases to expire.
+   * Records that a member has failed. Returns how long a new process with no coordinator configured
+   * has to wait for that member's leases to expire.
    */
   fail(now: number, name: string): number {
     const member = this.byName.get(name)
@@ -111,8 +111,9 @@ export class UnregisteredMembers {
   }
 
   /**
-   * How long a new process without a coordinator has to wait for the leases of suspected and failed
-   * members. It cannot work that out itself, because gossip does not tell it about those members.
+   * How long a new process with no coordinator configured has to wait for the leases of suspected
+   * and failed members. It cannot work that out itself, because gossip does not tell it about those
+   * members.
    */
   newcomerWaitMs(now: number): number {
     const members = [...this.byName.values()]
@@ -121,11 +122,12 @@ export class UnregisteredMembers {
 }
 
 /**
- * Returns the time at which a process without a coordinator may stop waiting for a member's leases.
+ * Returns the time at which a process with no coordinator configured may stop waiting for a
+ * member's leases.
  *
- * The member may have stalled long before this process announced that it has no coordinator. It
- * still needs time to receive that announcement. So such a stall is treated as if it had been
- * detected at `announcedAt`.
+ * The member may have stalled long before this process announced that it has no coordinator
+ * configured. It still needs time to receive that announcement. So such a stall is treated as if it
+ * had been detected at `announcedAt`.
  */
 function endOfWait({ leaseMs, renewsUntil }: Member, announcedAt: number): number {
   return Math.max(renewsUntil, announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)
