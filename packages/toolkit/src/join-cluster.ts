@@ -29,7 +29,8 @@ const clusters = shared[key]
  * await prices.publish({ id: 7 })
  * ```
  *
- * @throws HearsayError ERR_CONFIG, ERR_DISCOVERY, ERR_START, ERR_NAME_TAKEN; nothing is left open then
+ * @throws HearsayError ERR_CONFIG, ERR_KEY, ERR_DISCOVERY, ERR_COORDINATOR, ERR_START,
+ * ERR_NAME_TAKEN; nothing is left open then
  */
 export async function joinCluster(options: JoinClusterOptions = {}): Promise<Cluster> {
   const name = nameOf(options)

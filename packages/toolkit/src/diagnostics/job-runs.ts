@@ -11,7 +11,8 @@ import { eachInSlices } from './listing.ts'
  *
  * - `undecided`: no process learned in time whether it had won the claim for the run, so the job
  *   probably did not run.
- * - `lost`: the process exited or became unreachable before it reported the end of the run.
+ * - `lost`: the end of the run was never reported, for example because the process exited or became
+ *   unreachable.
  */
 export type JobOutcome = 'running' | 'done' | 'failed' | 'undecided' | 'lost'
 

@@ -32,7 +32,8 @@ export interface MapAnswer {
 
 /**
  * A member's reply about one map. `hasMaps` means that the member is ready and has a replica of the
- * maps. `isOpen` means that its application has opened this map.
+ * maps. `isOpen` means that it has opened this map, for its application or to answer an operator's
+ * request.
  */
 interface MapStatus {
   readonly hasMaps: boolean
@@ -100,14 +101,15 @@ export class MapAccess {
     return (await asking.catch(rethrowCause)) as MapAnswer
   }
 
-  /**
-   * Whether any application process has joined the cluster. Without one, the cluster has no maps.
-   */
+  /** Whether any application process has joined the cluster. Agents do not count. */
   get hasProcesses(): boolean {
     return this.node.view.joined.length > 0
   }
 
-  /** Whether the application uses a map of this name in any process. */
+  /**
+   * Whether any process has opened a map of this name, for its application or to answer an
+   * operator's request. A process that does not answer in time is ignored.
+   */
   async isUsed(map: string, timeoutMs: number): Promise<boolean> {
     return (await this.find(map, timeoutMs, ({ isOpen }) => isOpen)) !== undefined
   }

@@ -29,7 +29,9 @@ export interface ClusterStats extends RequestStats {
   readonly lagMs: number
   /** The open connections with other processes. */
   readonly links: readonly LinkState[]
-  /** The topics that this process has published on or subscribed to. */
+  /**
+   * The topics that this process subscribes to, or on which it has published or received messages.
+   */
   readonly topics: readonly TopicStats[]
   readonly messages: MessageStats
   readonly memory: MemoryStats

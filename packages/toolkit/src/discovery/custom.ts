@@ -14,8 +14,9 @@ export function addressText(address: JoinAddress): string {
 }
 
 /**
- * Turns the application's `join` function into a discovery source. Its results are validated like a
- * list in `join`.
+ * Turns the application's `join` function into a discovery source. A lookup fails if the result is
+ * not a list of addresses. Unless `mayUseNetwork` is true, it also fails if an address is not a
+ * loopback address.
  */
 export function customSource(lookup: Lookup, mayUseNetwork: boolean): Discovery {
   return {

@@ -84,8 +84,8 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
   }
   if (!isInDoubt) return []
   if (unsettled.length > 0) {
-    // A source with `withdraw` is a registry, in which each process enters its own advertised
-    // address. If such an address is unreachable, the likely cause is that process's
+    // A source with `withdraw` is usually a registry, in which each process enters its own
+    // advertised address. If such an address is unreachable, the likely cause is that process's
     // HEARSAY_ADVERTISE, which it cannot check itself.
     const suspect =
       source.withdraw === undefined ? description : 'the HEARSAY_ADVERTISE of those processes'

@@ -80,7 +80,7 @@ export class Leasing {
   /**
    * Connects to a coordinator, which then grants claims and leases in place of the peers' vote.
    * Returns the coordinator's discovery. Call this before the node starts.
-   * @throws HearsayError ERR_COORDINATOR
+   * @throws HearsayError ERR_COORDINATOR, or any HearsayError from the coordinator's `connect`
    */
   async connect(
     coordinator: Coordinator,

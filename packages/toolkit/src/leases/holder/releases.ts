@@ -136,7 +136,7 @@ export class Releases implements Feature, Releaser {
 
   /**
    * Handles the list of leases that an exiting process has published. If this process is one of the
-   * `HELPERS` youngest, it releases those leases once the sender has ended.
+   * `HELPERS` youngest, or is leaving itself, it releases those leases once the sender has ended.
    */
   private releaseAfterExit(message: readonly EncodedLease[]): void {
     const { node } = this

@@ -13,8 +13,8 @@ const POLL_MS = 500
 
 /**
  * Resolves with whether this process sees the store writes of a member of version 0.3, which cannot
- * be asked to claim a test key. The only thing that such a member writes regularly is its row in
- * the process list, so this function watches for that row to be renewed.
+ * be asked to claim a test key. Even an idle member regularly renews its row in the process list,
+ * so this function watches for that renewal.
  */
 export async function seesListingRenewed(
   { clock, membership }: ClusterNode,

@@ -26,8 +26,8 @@ export class PollingPlaces {
   private readonly name: string
   /**
    * The queue position of each other process's first waiting `lock` call, by member name. A holder
-   * announces position 0 while others wait. `lastPlaces` has the position of each process's latest
-   * call.
+   * announces position 0 while others wait. `lastPlaces` has the position of a process's latest
+   * call, if that is further back.
    */
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
