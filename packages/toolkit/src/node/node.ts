@@ -76,7 +76,10 @@ export class ClusterNode {
   readonly failures: Failures
   readonly minimum: number
   readonly drainTimeoutMs: number
-  /** The `leaseMs` option, or its default. Without a coordinator, a lease lasts this long. */
+  /**
+   * The `leaseMs` option, or its default. Without a coordinator, a lease lasts this long. It may be
+   * shorter while processes of release 0.1 or 0.2 are running.
+   */
   readonly leaseMs: number
   /**
    * A random id that distinguishes this process from earlier or later processes with the same name.

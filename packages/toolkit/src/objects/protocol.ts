@@ -19,7 +19,8 @@
  *   others. While `close` runs, the state may already be saved, so the instance only accepts calls
  *   that result from that `close`.
  * - A deploy causes no errors. A call that meets a closing connection may or may not have run, so a
- *   process only leaves after its callers have confirmed that no call is in flight.
+ *   leaving process first waits for its callers to confirm that no call is in flight. That wait
+ *   has a timeout, in case a caller does not answer.
  */
 
 import { Buffer } from 'node:buffer'

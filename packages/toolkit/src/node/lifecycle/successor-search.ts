@@ -29,7 +29,8 @@ export class SuccessorSearch implements Feature {
     if (this.successors.length === 0) {
       let isOver = false
       // A process that PM2 has restarted listens on one of the ports after the default port.
-      // `join('search')` does not try those ports, so also join the configured addresses.
+      // `join('search')` tries only known addresses and does not scan those ports, so also join the
+      // configured addresses.
       const round = within(clock, SEARCH_MS, membership.join(this.joinAddresses))
       void Promise.all([round, membership.join('search')]).then(() => (isOver = true))
       await leaving.until(() => isOver || this.successors.length > 0, deadline)

@@ -175,8 +175,8 @@ export class Share {
   }
 
   /**
-   * Counts a data structure in this share, by calling `read` to get its size. The structure must
-   * check `room` before it grows.
+   * Counts a data structure in this share, by calling `read` to get its size. Tracking refuses
+   * nothing, so the structure must limit its own growth, for example by checking `room`.
    */
   track(read: () => number): void {
     this.meters.push({ read, bytes: 0 })

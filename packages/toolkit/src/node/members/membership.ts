@@ -232,8 +232,8 @@ export class Membership {
   }
 
   /**
-   * @param addresses the addresses to join, or `search` to try every address at which a member may
-   * have restarted
+   * @param addresses the addresses to join, or `search` to try the seeds and the addresses of
+   * members that have recently left or failed
    */
   join(addresses: readonly string[] | 'search'): Promise<JoinReport> {
     return new Promise((resolve) => {

@@ -24,8 +24,9 @@ interface Parts {
  * Tracks provisional failures. A provisional failure is one that gossip reports early, before
  * normal failure detection has finished. It may be a false alarm, even if the member's link has
  * closed too. Ownership, requests and presence react to it immediately. Features that could lose
- * data or run work twice wait for `confirmed` instead, which comes no sooner than probes and
- * suspicion would have detected the failure.
+ * data or run work twice wait for `confirmed` instead, which normally comes no sooner than probes
+ * and suspicion would have detected the failure. It can come sooner, for example if a new process
+ * takes the member's name.
  */
 export class ProvisionalFailures {
   /** Emits when a provisional failure begins, before the member and its state are removed. */

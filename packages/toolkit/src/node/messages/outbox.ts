@@ -23,8 +23,8 @@ export interface OutboxHost {
   send(publications: readonly Publication[]): void
   isSubscribed(topic: string): boolean
   /**
-   * Whether this is one of hearsay's internal topics, whose messages are not ordered relative to
-   * the application's.
+   * Whether the topic's messages need no ordering relative to the application's messages. That is
+   * true of the topic for member state, for example, but not of the adapters' topics.
    */
   isIndependent(topic: string): boolean
   /**

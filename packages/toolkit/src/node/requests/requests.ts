@@ -76,9 +76,9 @@ export function headroomOf({ callsOfName }: Wait): number {
 
 export interface HandlerOptions {
   /**
-   * True if the handler runs the application's code, or serves the readers of a stream. Its
-   * requests are then limited by the memory budget, and run in time slices. Other handlers run
-   * immediately, without that limit.
+   * If true, the handler's requests are limited by the memory budget, and run in time slices.
+   * Handlers from `cluster.handle` use this, for example. By default a handler is called
+   * immediately, and has to apply any limits itself.
    */
   readonly isSliced?: boolean
 }
