@@ -36,7 +36,7 @@ it('a replica that has reached its limit on deletes of nonexistent keys accepts 
   expect(flood(one, 'a')).toBe(32)
 })
 
-it('the number of nonexistent keys that can be deleted shrinks as the store fills up with values', () => {
+it('a replica records fewer deletes of nonexistent keys when values take up more of its space', () => {
   const { one } = pair()
   one.write('half'.padEnd(16), new Uint8Array(maxBytes / 2 - 128))
   expect(flood(one, 'a')).toBe(16)
