@@ -31,6 +31,13 @@ export async function loadBuilds(commit = RELEASES[LAST_RELEASE]): Promise<Build
   return { today, release }
 }
 
+type Peers = Internal.ReplicaDriver['replica']['peers']
+
+/** Lists a replica's peers in either build. Releases up to 0.9 call that list `speakers`. */
+export function listPeers(peers: Peers | { readonly speakers: Peers['all'] }): Peers['all'] {
+  return 'all' in peers ? peers.all : peers.speakers
+}
+
 function sourcesOf(commit: string): string {
   const folder = join(root, '.cache', `store-sources-${commit}`)
   if (existsSync(folder)) return folder

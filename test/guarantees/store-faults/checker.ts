@@ -18,6 +18,7 @@
 // The checker knows what clients wrote and what members hold. It never reads a replica's
 // history. Exceptions are in `EXCUSES`, and each is one that the manual states.
 import type { Write } from '../../../packages/kv/src/internal.ts'
+import { listPeers } from './builds.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
 import { type ClientWrite, DAY_MS } from './plan.ts'
 import type { World } from './world.ts'
@@ -158,7 +159,8 @@ export class Checker {
     }
     member.log(`writes ${name}${ttlMs === undefined ? '' : ` for ${ttlMs / 1_000} s`}`)
     const version = versionOf(write)
-    const isAlone = process.driver?.replica.peers.all.length === 0
+    const peers = process.driver?.replica.peers
+    const isAlone = peers !== undefined && listPeers(peers).length === 0
     const isBehindAlone =
       member.clockAheadMs < 0 && (isAlone || this.accountOf(member).clockChangedIn !== process)
     if (before !== undefined && version <= versionOf(before)) {
@@ -319,7 +321,7 @@ export class Checker {
     const { trueTime } = this.world
     return replicas.flatMap(({ peers, state }) => {
       const { name } = state.self
-      if (!state.isFull && peers.all.some(({ isCaughtUpWith }) => !isCaughtUpWith))
+      if (!state.isFull && listPeers(peers).some(({ isCaughtUpWith }) => !isCaughtUpWith))
         return `${name} has neither caught up nor says that it is full`
       const isStale = (key: string): boolean =>
         replicas.some((other) => {
@@ -438,7 +440,8 @@ export class Checker {
     return (
       member.clockAheadMs < 0 &&
       this.now < this.accountOf(member).metFirstPeerAt + CLOCK_READ_AFTER_MS &&
-      driver?.replica.peers.all.every(({ clockLead }) => clockLead === undefined) === true
+      driver !== undefined &&
+      listPeers(driver.replica.peers).every(({ clockLead }) => clockLead === undefined)
     )
   }
 

@@ -2,6 +2,7 @@
 // member learns of a start, a death or a cut in its own time, and may miss a quick restart.
 import type { Write } from '../../../packages/kv/src/internal.ts'
 import { Generator } from '../../../packages/virtual/src/generator.ts'
+import { listPeers } from './builds.ts'
 import type { Checker } from './checker.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
 import type { World } from './world.ts'
@@ -106,7 +107,7 @@ export class Network {
         const isThere = this.isConnected(observer, subject)
         if (isThere === (driver.replica.peers.get(subject.name) !== undefined)) return
         observer.log(`sees ${subject.name} ${isThere ? 'come' : 'go'}`)
-        if (driver.replica.peers.all.length === 0) this.checker.metFirstPeer(observer)
+        if (listPeers(driver.replica.peers).length === 0) this.checker.metFirstPeer(observer)
         if (isThere) driver.present(subject.name)
         else driver.absent(subject.name)
       })
