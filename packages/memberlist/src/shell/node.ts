@@ -218,7 +218,8 @@ export class MemberlistNode implements Effects, Parts {
 
   /**
    * Waits for the check of a name conflict, if one is running. When a peer reports another process
-   * with our name, the engine pings that process, which takes a second with the default settings.
+   * with our name, the engine pings that process, which takes up to a second with the default
+   * settings.
    * @throws MemberlistError ERR_NAME_TAKEN if that process answers
    */
   async checkName(outcomes: readonly JoinOutcome[]): Promise<void> {

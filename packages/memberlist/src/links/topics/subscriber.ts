@@ -17,7 +17,7 @@ export type GapReason =
    * it. This reason also applies if a publisher departs before it has learned of our subscription.
    */
   | 'missed'
-  /** The publisher failed, and its last messages may not have arrived. */
+  /** The publisher failed, or left without a goodbye. Its last messages may not have arrived. */
   | 'failed'
   /** Another process has taken the publisher's name, and the previous one never said goodbye. */
   | 'restarted'

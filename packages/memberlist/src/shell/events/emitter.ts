@@ -54,7 +54,7 @@ export class Events {
 
   /**
    * Whether the application listens for warnings. Listeners for all events do not count, because
-   * stores and links register such listeners and ignore warnings.
+   * stores and links register such listeners and ignore most warnings.
    */
   get hasWarningListener(): boolean {
     return !this.closed && this.emitter.listenerCount('warning') > 0

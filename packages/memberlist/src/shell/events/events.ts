@@ -90,10 +90,14 @@ export type WarningCode =
    * The code is also used if a peer with an earlier release cannot accept all our subscriptions.
    */
   | 'links-crowded'
-  /** A delegate or listener of the application threw an error. The member continues. */
+  /**
+   * A hook, listener or `beforeLeave` task of the application failed. This includes a hook that
+   * returned text instead of bytes. The member continues.
+   */
   | 'callback-failed'
   /**
-   * A call got an unknown option or an argument of the wrong type, or a hook returned a wrong type.
+   * A call got an unknown option or an argument of the wrong type, or a hook that must return a
+   * boolean returned another type.
    */
   | 'bad-argument'
   /** The transport reports a problem, such as a TLS certificate that was refused. */

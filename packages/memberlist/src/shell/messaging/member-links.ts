@@ -114,6 +114,7 @@ export class MemberLinks implements AsyncDisposable {
    * out, the member is gone, the connection breaks, no handler has that name, the handler throws,
    * or too many requests are pending. The member may have received the request even then. Without
    * `timeoutMs`, the call waits as long as the connection works.
+   * @throws MemberlistError ERR_TOO_LARGE if the name or the data is too long
    */
   ask(
     member: string,

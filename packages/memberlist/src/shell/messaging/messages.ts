@@ -21,7 +21,7 @@ const LINK_CHECK_MS = 500
 export class Messages {
   private readonly node: MemberlistNode
   private links: LinkNode | undefined
-  /** How many broadcasts the full queue has dropped since the last warning. */
+  /** How many broadcasts the queue has dropped since the last warning. */
   private dropped = 0
   private warnAt = 0
 

@@ -14,6 +14,6 @@ export interface Parts {
   readonly delegate: Delegate
   readonly snapshots: Snapshots
   readonly warnings: Warnings
-  /** True after shutdown, when the engine must no longer be called. */
+  /** True once shutdown has begun. The engine must then get no new work. */
   readonly isClosed: boolean
 }

@@ -102,7 +102,7 @@ export class Exchanges {
    * Runs a push/pull with a peer, and resolves when the peer's state is merged. The result is false
    * if the peer turned out to be this member.
    * @throws MemberlistError ERR_UNREACHABLE, ERR_TIMEOUT, ERR_PROTOCOL, ERR_ABORTED, ERR_DELEGATE,
-   * ERR_OVERLOAD, ERR_TOO_LARGE
+   * ERR_OVERLOAD, ERR_TOO_LARGE, ERR_CLOSED
    */
   async pushPull(to: Endpoint, kind: PushPullKind, signal?: AbortSignal): Promise<boolean> {
     const join = kind === 'join'
