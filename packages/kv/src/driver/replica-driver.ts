@@ -27,7 +27,8 @@ interface Listener {
 export const MAP_HANDLER = 'hearsay:map'
 
 /**
- * Sends a message to a member. Resolves when the message has been delivered or is known to be lost.
+ * Sends a message to a member. Resolves when the message has been delivered or the attempt has
+ * failed. After a failed attempt, the message may still have arrived.
  */
 export type Send = (member: string, message: Uint8Array) => Promise<unknown>
 

@@ -88,7 +88,10 @@ export class Outbox {
     if (this.size === 0) this.settle(this.isComplete)
   }
 
-  /** Drops unsent updates, oldest first, until the outbox is no longer full. Returns their number. */
+  /**
+   * Drops unsent updates until the outbox is no longer full, and returns their number. It begins
+   * with the oldest updates in `ready`, and drops those in `blocked` last.
+   */
   makeRoom(): number {
     const before = this.size
     for (const queue of [this.ready, this.blocked]) {

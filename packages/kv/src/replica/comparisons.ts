@@ -315,7 +315,7 @@ export class Comparisons {
       return
     }
     const { entries, isFull, room: free } = this.core.state
-    // Overstate our room until the store is marked as full. The store gets that mark only by
+    // Overstate our room until the store is marked as full. A running store gets that mark only by
     // refusing a write. Given the true figure, the peer would leave out the values that do not fit,
     // and we would have nothing to refuse.
     const room = Math.min(free + (isFull ? 0 : kvLimits.valueBytes), Number.MAX_SAFE_INTEGER)

@@ -59,7 +59,7 @@ export interface Findings {
  *   been forgotten.
  * - `isOld`: `isForgotten` or `isBehindHorizon`. We may drop such a value if it is absent.
  * - `mayBeReturning`: `isOld` and missing here, although we should have received it long ago. Our
- *   history is full and may have forgotten it. We accept the write, with the warning `kv-kept`.
+ *   history is full and may have forgotten it. We accept the write, with the warning `kept`.
  *
  * A peer on 0.6 or earlier does not say which of our writes it lacks. We collect its `deleted`
  * messages instead, and start counting once they repeat. We do the same with any peer while we have

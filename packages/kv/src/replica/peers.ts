@@ -24,7 +24,10 @@ export class ReplicaPeer {
    * ends while values are still being fetched, but this one stays set.
    */
   wasCaughtUpWith = false
-  /** Counts the peer's consecutive status messages whose checksum differed from ours. */
+  /**
+   * Counts the peer's consecutive status messages whose checksum differed from ours. The count
+   * restarts when a comparison with the peer ends.
+   */
   differences = 0
   /**
    * When the next comparison with the peer may begin, and the current pause between comparisons.
@@ -63,7 +66,10 @@ export class ReplicaPeer {
   recent: Pick<Write, 'origin' | 'number' | 'ms'> | undefined
   /** Whether the peer runs 0.6 or an earlier release. */
   isOlderRelease = false
-  /** The checksum of all the peer's entries, from its last status message. */
+  /**
+   * The checksum of all the peer's entries, from its last status message. A handover clears it
+   * whenever the peer answers one of its `compare` requests.
+   */
   sum: number | undefined
 
   constructor(name: string, pushed: number) {

@@ -80,8 +80,8 @@ const NO_LIMIT: MemoryLimit = { room: Infinity, tombstones: Infinity }
 export class ReplicaState {
   readonly settings: KvSettings
   /**
-   * The latest write of each key, including deleted and expired keys. The total size is limited by
-   * `maxBytes`.
+   * The latest write of each key, including deleted and expired keys. `maxBytes` limits their total
+   * size, except for the keys that have a separate budget (`MemoryLimit.reserve`).
    */
   readonly entries = new HashTree()
   /**

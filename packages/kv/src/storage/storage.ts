@@ -15,7 +15,7 @@ export interface Storage extends AsyncDisposable {
    * Describes the damage that was found when this storage was opened. Undefined if there was none.
    * The damaged files are not deleted, but moved to `movedTo`. The storage then contains only the
    * records that could still be read, so any entry or meta record may be missing. The replica
-   * ignores the meta records in that case, and asks the other members for all keys.
+   * ignores the meta records in that case, and gets the missing entries from the other members.
    */
   readonly damage: StorageDamage | undefined
 
