@@ -11,6 +11,8 @@ const LATE_POLL_MS = 250
  *   disk, but writes still wait.
  * - `incomplete`: keys may be missing, but requests do not wait.
  * - `complete`: there is no sign of missing keys.
+ *
+ * Only requests that depend on existing keys wait. Unconditional puts and imports do not.
  */
 type CopyState = 'awaited' | 'stored' | 'incomplete' | 'complete'
 type RequestKind = 'read' | 'write'

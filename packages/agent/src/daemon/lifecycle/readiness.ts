@@ -55,7 +55,10 @@ export class Readiness {
    * `--require-join` has failed.
    */
   isAboutToLeave = false
-  /** True while the first attempt of a join is running. */
+  /**
+   * True while the first attempt of a join is running. An agent with addresses to join already sets
+   * this during its startup.
+   */
   isJoining = false
   /**
    * True if the latest join reached no member, so that the agent is still looking for its cluster.

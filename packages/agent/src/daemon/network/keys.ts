@@ -51,8 +51,8 @@ export function openKeys(
 }
 
 /**
- * Returns a function that logs changes of the keyring. It is called with the keys after every key
- * operation, whether that came from the HTTP API or from a Serf cluster.
+ * Returns a function that logs changes of the keyring. It is called whenever the keys are saved,
+ * for example after a change through the HTTP API or from a Serf cluster.
  */
 function changeLogger(initial: readonly Uint8Array[], log: Log): Keys['save'] {
   const write = rateLimited((text) => log.info(text))
