@@ -9,7 +9,8 @@ import { client } from '../../state/session.ts'
 
 /**
  * The HTTP timeout for joining, leaving and setting the metadata. It is longer than the agent's own
- * timeout for these actions.
+ * timeout for joining and for setting the metadata. Leaving can take longer than this, because the
+ * agent first hands over its keys.
  */
 const timeoutMs = 15_000
 
