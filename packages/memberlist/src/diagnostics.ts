@@ -6,7 +6,8 @@ import { ACK, INDIRECT_PING, NACK, PING } from './wire/message-type.ts'
  * subscriber. Every message has `member`, the name of the local member.
  *
  *   hearsay:memberlist:event      { member, event }                 each MemberlistEvent
- *   hearsay:memberlist:rejected   { member, reason, host, port }    each rejected packet or stream
+ *   hearsay:memberlist:rejected   { member, reason, host, port }
+ *                                 each rejected packet, stream or single message
  *   hearsay:memberlist:packet.in  { member, bytes, host, port }     each received packet
  *   hearsay:memberlist:packet.out { member, bytes, host, port, kind, messages }
  *                                 each sent packet, with its PacketKind and its number of messages

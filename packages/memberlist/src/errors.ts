@@ -57,8 +57,8 @@ export interface ErrorDetails {
 }
 
 /**
- * The class of all errors of this library. The message says what happened, what was expected and
- * what to do. Programs should test `code`, and find the details in `data`.
+ * The class of this library's errors. The message says what happened, what was expected and what to
+ * do. Programs should test `code`, and find the details in `data`.
  */
 export class MemberlistError extends Error {
   override readonly name = 'MemberlistError'

@@ -137,8 +137,8 @@ export const limits = {
    */
   reconnectTargets: 1_024,
   /**
-   * Warnings are rate-limited separately for each combination of warning code and host. This is the
-   * maximum number of combinations that we track. Further combinations share one rate limit.
+   * Most warnings are rate-limited separately for each combination of warning code and host. This
+   * is the maximum number of combinations that we track. Further combinations share one rate limit.
    */
   warnedPeers: 1_024,
 } as const

@@ -51,7 +51,7 @@ export interface ConnectorHooks {
   closed(now: number, link: Link): void
   /** Reports that an exiting peer has closed the connection that `awaitExit` kept open. */
   exited(peer: Peer, instanceId: string): void
-  /** Reports a peer that has no link, and that gossip lists as failed or left. */
+  /** Reports a peer that has no link, and that gossip does not list as a current member. */
   lost(now: number, peer: Peer): void
   /**
    * Reports, once, that the number of open links has exceeded `limits.links`. Each further link

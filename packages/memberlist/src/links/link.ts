@@ -135,9 +135,9 @@ export class Link {
   /** The offset, in our log of published messages, of the next entry to send to this peer. */
   cursor = Number.POSITIVE_INFINITY
   /**
-   * The `serial` of the latest batch of messages that we have sent to this peer. Serials order the
-   * batches across topics. Topics that need no such order (`isIndependent`) do not update this
-   * field.
+   * The `serial` of the latest batch of messages that we have sent to this peer, or that the peer
+   * reported having when it reconnected. Serials order the batches across topics. Topics that need
+   * no such order (`isIndependent`) do not update this field.
    */
   lastSerial = 0
   /**

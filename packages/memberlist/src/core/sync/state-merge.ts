@@ -155,9 +155,10 @@ export class StateMerge {
   }
 
   /**
-   * Whether this process has connected to itself. The reply to a join always lists its sender. So
-   * if we are the only member listed, we are the sender. Other replies may omit their sender, so
-   * the result is reliable only for a join. Read this only after `apply`.
+   * Whether this process has connected to itself. The reply to a join lists its sender, unless
+   * another process holds the sender's name. So if we are the only member listed, we take ourselves
+   * to be the sender. Other replies often omit their sender, so use the result only for a join.
+   * Read this only after `apply`.
    */
   get isFromSelf(): boolean {
     const { nodes, node } = this

@@ -80,9 +80,9 @@ const NEVER = Number.POSITIVE_INFINITY
  * - A member that restarts before its failure is detected finds the cluster without any join
  *   address. It joins the member that probes it, shortly after its start (see `RestartCheck`) or
  *   while its own joins find no member.
- * - A forged message has no lasting effect. If a peer reports an implausibly high incarnation for a
- *   member (see `isPlausible`), or different contents for the same incarnation, we verify that with
- *   the member itself.
+ * - A forged message has no lasting effect. If an alive message gives a known member an implausibly
+ *   high incarnation (see `isPlausible`), we verify that with the member itself. We also do so if a
+ *   push/pull lists different contents for the same incarnation.
  *
  * The failed members, the members to verify and the join addresses are each limited to
  * `limits.reconnectTargets`. The newest failed members and join addresses are kept, and a failed
@@ -133,9 +133,10 @@ export class Sync {
   }
 
   /**
-   * Schedules an extra push/pull, after a twelfth to a quarter of the usual interval, because
-   * gossip is congested. Does nothing if a push/pull is due within that quarter anyway. The extra
-   * one omits the user state, which may be large and can wait for the regular push/pull.
+   * Schedules an extra push/pull, after a twelfth to a quarter of the usual interval. We need one
+   * when gossip is congested, or when `Admission` has had to drop a new member. Does nothing if a
+   * push/pull is due within that quarter anyway. The extra one omits the user state, which may be
+   * large and can wait for the regular push/pull.
    */
   hurry(): void {
     const { settings, random, now } = this.core

@@ -32,7 +32,9 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
    * 16 hex digits that distinguish this process from others with the same name. Default: random.
    */
   readonly instanceId?: string
-  /** The label and keyring. As in gossip, they are read at each use, since keys can change. */
+  /**
+   * The label and keyring. As in gossip, the keyring is read at each use, since keys can change.
+   */
   readonly security: LinkSecurity
   /** The advertised IP address, at which other members reach this one. */
   readonly host: string
