@@ -27,7 +27,10 @@ export function reportValues<F extends Flags>(flags: F, resolved: Resolved<F>): 
     })
 }
 
-/** Lists every protocol setting with its source, which is either the profile or `--set`. */
+/**
+ * Lists every protocol setting with its source. A setting that `--set` does not give is attributed
+ * to the profile, even if `--serf` or `--transport tcp` has changed it.
+ */
 export function reportSettings(
   profile: keyof typeof profiles,
   settings: Settings,

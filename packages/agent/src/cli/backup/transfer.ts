@@ -54,8 +54,8 @@ export async function* readEntries(
   prefix: string | undefined,
   check: (caveats: Caveats) => void,
 ): AsyncGenerator<ExportPart> {
-  // Agents of 0.7 and earlier warn that they may lack keys only in a response header, not in the
-  // body.
+  // Agents of 0.6 and 0.7 warn that they may lack keys only in a response header, not in the body.
+  // Older agents do not warn at all.
   let byHeader: string | false = false
   client.onIncomplete = () => {
     byHeader = 'it has not caught up with the other members'
@@ -231,7 +231,7 @@ async function writeEntry(
     if (key === '') await exchange(client, { path: `/add${queryText({ val: value.toString() })}` })
     else await put({ expires: expiresAt })
   } catch (error) {
-    // Agents of earlier releases reject the `expires` parameter, so retry with a time to live.
+    // Agents of 0.1 reject the `expires` parameter, so retry with a time to live.
     if (ttl === undefined || !hasCode(error, 'ERR_QUERY')) throw error
     await put({ ttl: `${ttl}ms` })
   }

@@ -74,8 +74,8 @@ const incompleteWarning =
   'Warning: this agent has not copied the keys of the others yet, so some may be missing or out of date.'
 
 /**
- * The timeout for requests that only look for an agent or check its identity. It is short, because
- * the command can continue without an answer.
+ * The timeout for optional requests, such as looking for an agent at the default address. It is
+ * short, because the command can continue without an answer.
  */
 export const probeMs = 2_000
 

@@ -54,8 +54,7 @@ export const doctor = clusterCommand({
       }
     }
     if (output.format === 'table') {
-      // Errors are ignored, because the list of singletons is optional, and agents of early
-      // releases do not have its route.
+      // Errors are ignored, because the list of singletons is optional.
       const singletons = await singletonsOf(client, visitor !== undefined).catch(() => [])
       const isFailing = ({ name }: Singleton) =>
         view.verdicts.some(({ code, subject }) => code === 'singleton-failing' && subject === name)

@@ -34,8 +34,8 @@ export interface Warning {
 }
 
 /**
- * Remembers the warnings that still apply. memberlist repeats a warning while its cause persists,
- * so a warning expires `warningLastsMs` after it was last seen.
+ * Remembers the warnings that still apply. memberlist repeats most warnings while their cause
+ * persists, so a warning expires `warningLastsMs` after it was last seen.
  */
 export class RecentWarnings {
   /** The warnings, by code and member. Bound: `MAX_WARNINGS`. */

@@ -18,8 +18,8 @@ export const maxProblems = 64
 export const maxProblemText = 1_024
 
 /**
- * How long after a warning we assume that its cause persists. memberlist waits at least 30 s before
- * it repeats a warning.
+ * How long after a warning we assume that its cause persists. memberlist repeats most warnings no
+ * sooner than 30 s later.
  */
 export const warningLastsMs = 75_000
 

@@ -32,7 +32,7 @@ const maxKnownMembers = 256
  * The directory in which an agent persists its gossip keys, the members to rejoin, and the
  * key/value store.
  *
- * Only one process may use it at a time, so `open` takes a kernel lock. Earlier releases ignore
+ * Only one process may use it at a time, so `open` takes a kernel lock. Releases up to 0.5 ignore
  * that lock, so the owner also writes its process id to `agent.pid`. After a crash, another program
  * may get the same id. On Linux, the file therefore holds the process's start time too.
  */
@@ -184,7 +184,7 @@ export class DataDirectory {
 
   /**
    * Clears the saved members, so that the next start does not rejoin automatically. It is called
-   * after a deliberate leave, and when the directory turns out to be a copy.
+   * when a client asks the agent to leave, and when the directory turns out to be a copy.
    */
   forgetMembers(): void {
     this.write({ members: [] })
