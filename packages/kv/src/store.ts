@@ -213,9 +213,11 @@ export const refusalReasons = [
   'unknown-member',
   /** The write's timestamp is more than ten years in the future. */
   'clock',
-  /** The store is full. It fetches the entry again when it has room. */
+  /** The store is full. The native store fetches the entry again when it has room. */
   'full',
-  /** Too much data is waiting to be stored or sent. The store fetches the entry again later. */
+  /**
+   * Too much data is waiting to be stored or sent. The native store fetches the entry again later.
+   */
   'overload',
   /**
    * The entry's key was deleted so long ago that its tombstone is gone. The store tells the sender
@@ -368,8 +370,10 @@ export interface KeyValueStore extends AsyncDisposable {
 
   /**
    * Starts to replicate. Call it once, right after `Memberlist.create`. The native store uses the
-   * links that you pass, or opens its own, on the gossip port + 1000 or any free port.
-   * @throws KvError ERR_KV_OPTION, ERR_KV_CLOSED; MemberlistError when the port cannot be opened
+   * links that you pass, or opens its own. Its own links use the first free port from the gossip
+   * port + 1000 upwards, or any free port.
+   * @throws KvError ERR_KV_OPTION, ERR_KV_CLOSED; MemberlistError, for example when the port cannot
+   * be opened
    */
   attach(list: Memberlist, links?: StoreLinks): Promise<void>
 

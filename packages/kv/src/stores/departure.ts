@@ -26,8 +26,8 @@ interface Store {
 
 /**
  * Sends a store's writes to the other members before its member leaves or the store closes. Warns
- * if some writes may not have arrived. Sending after the leave would be too late, because the other
- * members ignore a member that has left.
+ * if some writes may not have arrived. Sending after the leave would be too late, because native
+ * stores ignore a member that has left.
  */
 export class Departure {
   private readonly list: Memberlist

@@ -12,7 +12,8 @@ import { namesText } from './names-text.ts'
 const DEFAULT_TIMEOUT_MS = 60_000
 /**
  * How long to wait for other members to appear. For ten minutes after a seed has failed or left,
- * the cluster tries its address at least every 2 s, so a restarted seed is found within this time.
+ * about three members try its address every 2 s or sooner. So a restarted seed is very likely found
+ * within this time.
  */
 const SEARCH_MS = 6_000
 /**

@@ -56,7 +56,7 @@ export function list<Value>({ write, read }: Field<Value>, leastBytes = 1): Fiel
   }
 }
 
-/** An optional field at the end of a message. Earlier releases neither send nor expect it. */
+/** An optional field at the end of a message. Releases before 0.7 neither send nor expect it. */
 export function optional<Value>({ write, read }: Field<Value>): Field<Value | undefined> {
   return {
     write: (writer, value) => {
