@@ -14,8 +14,8 @@ export interface SelfDescription {
   readonly host: string
   readonly port: number
   /**
-   * Whether the user chose the advertised address. If so, the member never switches to another of
-   * its addresses, even if its peers know it by that other address.
+   * Whether the user chose the advertised host or port. If so, the member does not adopt another of
+   * its addresses just because its peers know it by that other address.
    */
   readonly isAddressGiven?: boolean
   readonly meta: Uint8Array | undefined

@@ -21,7 +21,7 @@ import { LivenessCheck } from './liveness-check.ts'
  *
  * The known address of a member that has left is not pinged. `AliveMessages` skips the whole check
  * for a newer incarnation if the member has left or has been dead for `deadNodeReclaimMs`, and also
- * if both addresses are on this machine and have the same port.
+ * if both addresses have the same port and `Hooks.isOwnHost` says that both are on this machine.
  *
  * At most `limits.conflicts` conflicts are kept, and the oldest is dropped first. A repeated alive
  * message is checked again only after `gossipToTheDeadMs`.

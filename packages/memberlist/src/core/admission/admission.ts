@@ -24,9 +24,9 @@ class CandidateQueue {
 }
 
 /**
- * How many recently started members we ping at a time. We normally check only a small sample,
- * because each ack lets us admit many others unchecked. After a check has failed, the limit is
- * `limits.candidatesPinged` for a while.
+ * How many recently started members we ping at a time, not counting those that contacted us
+ * directly over TCP. We normally check only a small sample, because each ack lets us admit many
+ * others unchecked. After a check has failed, the limit is `limits.candidatesPinged` for a while.
  */
 const SAMPLES = 2
 const HOSTS_LAST_MS = 30_000

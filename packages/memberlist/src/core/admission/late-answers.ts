@@ -15,8 +15,9 @@ const PAUSES = [4, 4, 4, 8, 44]
  * blocks just after it starts, and answers its pings when it resumes. By then the gossip about it
  * has ended, so we would not learn of it again before the next push/pull.
  *
- * Waiting costs no traffic. Since the pings may also have been lost, we send a few more, unless so
- * many members are unanswered that they are probably invented.
+ * Waiting costs no traffic. Since the pings may also have been lost, we send a few more. We skip
+ * these extra pings while we wait for more than `limits.candidatesPinged` members. Such a large
+ * number suggests that an attacker is announcing members that do not exist.
  *
  * We wait for at most `limits.candidates` members, and give up on the oldest first.
  */

@@ -29,8 +29,8 @@ const STABLE_MS = 10_000
  */
 const pauseMs = backoff(500, WATCH_RENEWAL_MS)
 /**
- * The pause after a member declines our crash-detection connection. A member declines if it runs an
- * earlier release, has `crashWatch` off, or is overloaded.
+ * The pause after a member declines our crash-detection connection. A member declines, for example,
+ * if it runs a release before 0.5, has `crashWatch` off, or is overloaded.
  */
 const DECLINED_MS = 10 * WATCH_RENEWAL_MS
 
