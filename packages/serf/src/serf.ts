@@ -98,8 +98,8 @@ export class Serf implements AsyncDisposable {
       await options.transport?.[Symbol.asyncDispose]()
       throw error
     }
-    // The hooks below can safely use `serf`: only network input calls them, and no input is read
-    // before `serf` is assigned.
+    // The hooks below can safely use `serf`: they run only in exchanges with other members, and no
+    // exchange begins before `serf` is assigned.
     const list = await Memberlist.create({
       ...below,
       delegateProtocolMin: below.delegateProtocolMin ?? serfSettings.delegateProtocolMin,
@@ -156,8 +156,8 @@ export class Serf implements AsyncDisposable {
       broadcast: (bytes, finished) => this.broadcast(bytes, finished),
       send: (to, bytes) => this.send(to, bytes),
       memberChanged: (type, member) => {
-        // As in Go, stop trying to reconnect to an agent that has left, for example because an
-        // operator has taken it out of the cluster.
+        // As in Go, stop trying to reconnect to a Go agent that has left, for example because an
+        // operator has taken it out of the cluster. `dismiss` ignores members that run hearsay.
         if (type === 'member-leave') list.internal.dismiss(member.name)
         this.output.emit({ type, member })
       },

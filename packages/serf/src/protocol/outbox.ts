@@ -12,9 +12,9 @@ interface Waiting {
 /**
  * The queue of the user events that this member sends.
  *
- * A Serf member drops an event whose Lamport time is more than 512 ticks behind its clock. Gossip
- * sends the newest events first, so the first events of a burst could become too old before they
- * are sent.
+ * A Serf member drops an event whose Lamport time is more than 512 ticks behind its clock. Among
+ * events of the same size, gossip sends the newest first. So the first events of a burst could
+ * become too old before they are sent.
  *
  * To prevent that, an event gets its final Lamport time only when it leaves this queue. It waits
  * here until we have learned the cluster's clock, and until gossip has caught up with our earlier
