@@ -161,7 +161,10 @@ export interface CrashMeasure {
   readonly at: number
   readonly firstSuspectedAt: number | undefined
   readonly firstFailedAt: number | undefined
-  /** When the last surviving member declared the crashed member failed. */
+  /**
+   * When the last member that knew the crashed member declared it failed. If that observer crashed
+   * or left instead, this is the time at which it did so.
+   */
   readonly failedByAllAt: number | undefined
 }
 
@@ -169,9 +172,9 @@ export interface CrashMeasure {
  * Counts how often a live member was declared failed. In the field names, `about` is the accused
  * member and `at` is the observer.
  *
- * A member is "disturbed" once it has forged messages or a fault has hit it. Such faults are
- * pauses, slowness, loss, partitions and jumps of its monotonic clock. All other members are
- * "healthy".
+ * A member is "disturbed" once it has forged messages or a step has chosen it for a fault. Such
+ * faults are pauses, slowness, loss, partitions and jumps of its monotonic clock. All other members
+ * are "healthy", even if the whole network loses packets.
  */
 export interface FalsePositives {
   aboutHealthyAtHealthy: number

@@ -40,8 +40,9 @@ export type Step = { readonly at: Time } & (
        */
       readonly memory?: boolean
       /**
-       * If true, only the process dies, as with `kill -9`: its host closes its connections and
-       * refuses new ones. By default the host goes silent too.
+       * If true, only the process dies, as with `kill -9`. Its host closes the streams that other
+       * members keep open to detect a crash, and refuses new streams of that kind. By default the
+       * host goes silent too.
        */
       readonly hostLives?: boolean
     }

@@ -6,7 +6,10 @@ import { simulate } from './simulate.ts'
 export interface ShrinkOptions {
   /** The maximum number of runs that shrinking may take. Default: 400. */
   readonly maxRuns?: number | undefined
-  /** Called before each run. Return false to stop with the best result so far. Default: none. */
+  /**
+   * Called before each run of a changed scenario. Return false to stop with the best result so far.
+   * Default: none.
+   */
   readonly progress?: ((runs: number, steps: number, nodes: number) => boolean) | undefined
 }
 

@@ -7,7 +7,10 @@ import { simulate } from './simulate.ts'
 export interface TraceOptions {
   /** How much to show before the violation, in virtual ms. Default: 5,000. */
   readonly beforeMs?: number | undefined
-  /** The maximum number of lines. The last ones are kept. Default: 400. */
+  /**
+   * The maximum number of lines in each of the trace's three sections. The last lines are kept.
+   * Default: 400.
+   */
   readonly maxLines?: number | undefined
   /** Whether to show timers, too. Default: false. */
   readonly timers?: boolean | undefined

@@ -15,7 +15,10 @@ export interface Checker {
   emitted?(observer: SimulatedMember, event: CoreEvent, subject: SimulatedMember | undefined): void
   /** Called when a subscriber receives a message of the topic. */
   readonly delivered?: TopicWorld['delivered']
-  /** Called when a member's process has started or ended. */
+  /**
+   * Called when a member's process has started or ended, except for the starts at the beginning of
+   * the run.
+   */
   processChanged?(member: SimulatedMember): void
   /** Called once per virtual second, between events, so no engine is in the middle of a call. */
   look?(): void

@@ -57,8 +57,9 @@ const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
 const MAX_FAULTS = 2_000
 /**
- * If the caller chooses the member and the time to show, packets are recorded from this much
- * earlier. Otherwise recording starts when a fault first hits a member.
+ * Packets are recorded from this long before the time of interest. If the caller chooses the member
+ * to show, it also gives that time (default: 0). Otherwise it is the time at which a fault first
+ * hits a member.
  */
 const LEAD_MS = 1_000
 

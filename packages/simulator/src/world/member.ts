@@ -116,7 +116,7 @@ export class SimulatedMember implements Effects {
   refuses = false
   watches: SimulatedWatches | undefined
   /**
-   * Whether a fault has hit this member during the run (a pause, slowness, loss, a partition or a
+   * Whether a step has chosen this member for a fault (a pause, slowness, loss, a partition or a
    * jump of its monotonic clock), or it has forged messages.
    */
   isDisturbed = false
