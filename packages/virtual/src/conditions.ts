@@ -30,7 +30,10 @@ export interface Network {
   /** The fraction of packets that get an extra delay of up to `reorderingMs`. */
   readonly reordering: number
   readonly reorderingMs: number
-  /** The fraction of packets that cannot be sent at all, as if a kernel queue were full. */
+  /**
+   * The fraction of packets that cannot be sent at all, as if a kernel queue were full. Only the
+   * simulator applies this condition.
+   */
   readonly sendFailure: number
   /** The fractions of TCP streams that hang without a reply, and that break halfway. */
   readonly streamHang: number

@@ -1,4 +1,5 @@
-// Virtual time and network, for the simulator, `hearsay/testing` and this repository's tests.
+// Virtual time and network, used for example by the simulator, `hearsay/testing` and this
+// repository's tests.
 
 export * from './conditions.ts'
 export * from './delay.ts'
