@@ -34,7 +34,8 @@ function bandsOf(row: BoardRow): Band[] {
 
 /**
  * Returns the timeline of this agent while it is cut off from the cluster. The agent is shown as
- * healthy until it began to suspect the other members, and as unreachable from then on.
+ * healthy until the time from which its diagnosis dates the problem, and as unreachable from then
+ * on.
  */
 function ownBands(): Band[] {
   const verdict = matrix.value?.verdicts.find(({ code }) => code === 'cut-off')
