@@ -2,7 +2,7 @@ import { inspect } from 'node:util'
 
 /**
  * @internal Prints a warning about a mistake in the application. It is used when no logger or
- * listener would receive the warning.
+ * listener would receive the warning, or when the logger or warning listener itself has failed.
  */
 export function printWarning(text: string, error?: unknown): void {
   const all = error === undefined ? text : `${text}\n${detailOf(error)}`

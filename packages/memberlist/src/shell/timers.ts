@@ -21,9 +21,9 @@ interface Pending {
  *
  * A Go process answers probes even while one of its goroutines is busy. A Node process that was
  * blocked runs its expired timers first, and only then reads the acks that wait in its sockets. So
- * a late timer is held back until the sockets have been read, as are all timers that expire
- * meanwhile. If the timer is later than `latenessThresholdMs`, the engine is notified that this
- * process stalled.
+ * a timer that is more than 50 ms late is held back until the sockets have been read, as are all
+ * timers that expire meanwhile. If that timer is later than `latenessThresholdMs`, the engine is
+ * notified that this process stalled.
  *
  * The number of timers is bounded: the engine has a few for itself, and some for each suspicion and
  * each pending ping.

@@ -5,7 +5,10 @@ export class TransportCounters {
   /** Packets received, and their bytes. */
   packetsIn = 0
   packetBytesIn = 0
-  /** Packets sent, including those that the network refused later, and their bytes. */
+  /**
+   * Packets sent, and their bytes. This includes packets that a full send queue dropped, or that
+   * the network refused later.
+   */
   packetsOut = 0
   packetBytesOut = 0
   /** Packets that arrived before `start`. */

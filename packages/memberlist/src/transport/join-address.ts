@@ -4,7 +4,10 @@ import { canonicalHost } from './address.ts'
 
 /** The parts of an address to join. */
 export interface JoinAddress {
-  /** The member's name, if one was given. As in Go, we do not check that the peer has it. */
+  /**
+   * The member's name, if one was given. As in Go, an ordinary join does not check that the peer
+   * has it. Only saved addresses are checked by name (see `MemberlistInternals.restore`).
+   */
   readonly name: string | undefined
   readonly host: string
   readonly port: number

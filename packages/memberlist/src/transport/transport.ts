@@ -34,8 +34,9 @@ export interface Transport extends AsyncDisposable {
    * Sends one packet at once. It neither waits nor throws. The bytes must not change afterwards.
    *
    * Returns false if the packet is known to be undeliverable: the transport is closed, the packet
-   * is too large, or the host cannot be reached from here. It also returns false if the kernel
-   * found no route for the previous packet to that host, but then the packet is sent anyway.
+   * is too large, the UDP send queue is full, or the host cannot be reached from here. It also
+   * returns false if the kernel found no route for the previous packet to that host, but then the
+   * packet is sent anyway.
    */
   sendPacket(bytes: Uint8Array, host: string, port: number): boolean
 

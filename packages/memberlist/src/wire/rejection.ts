@@ -49,7 +49,10 @@ export const rejectionReasons = [
    * A ping is addressed to another member's name, or to our name while another process holds it.
    */
   'wrong-name',
-  /** A member's protocol versions are invalid, or do not overlap with the cluster's. */
+  /**
+   * A member's protocol versions are invalid, or do not overlap with the cluster's. This also
+   * covers a frame with an unknown version in Alertmanager's TLS transport.
+   */
   'version',
   /** The address of a member or of a message's sender is not in the allow list. */
   'address-not-allowed',

@@ -45,7 +45,7 @@ type Steps<Result> = Generator<'more' | 'busy', Result, undefined>
  * Many streams share one memory limit, so `needs` tells the caller how much the next step requires.
  * The reader allocates memory only for bytes that have arrived, not for the stream's announced
  * length. The buffer takes up to twice the received size, and decryption adds one copy.
- * Decompression adds up to twice its output.
+ * Decompression adds up to twice its output. A buffer briefly needs more while it grows.
  *
  * A stream may carry 20 MiB if it is encrypted, and about 60 MiB otherwise. The decompressed
  * message may have up to 40 MiB.

@@ -31,8 +31,8 @@ export const refusals = {
   expandedTooLarge: `decompressed message is larger than limit (${limits.decompressedBytes})`,
   expandedEmpty: 'decompressed message is empty',
   /**
-   * The error for too many open streams. Go has no such text, and closes the connection without a
-   * reply.
+   * The error for an overload, such as too many open streams. Go has no such text, and closes the
+   * connection without a reply.
    */
   overloaded: 'too many streams are open here; try again later',
 } as const

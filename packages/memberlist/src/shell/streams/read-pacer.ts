@@ -80,8 +80,8 @@ export class ReadPacer {
     await queued.turn
     await yieldToLoop(this.parts.clock)
     queued.end(true)
-    // This throws if the stream was evicted while it waited. A hearsay sender then resends the
-    // message.
+    // This throws if the stream was evicted while it waited. If it carried a user message, a
+    // hearsay sender then resends that message.
     await this.hold(limited, bytes)
   }
 

@@ -21,8 +21,8 @@ export interface LimitedStream {
   /** How much the stream counts towards `maxStreams`. Outgoing streams count as 0. */
   readonly places: number
   /**
-   * True if we opened the stream, or have read a valid request from it. In an encrypted cluster,
-   * such a request proves that the peer has the gossip key.
+   * True if we opened the stream, or have read a valid request from it. If this member requires
+   * encryption, such a request proves that the peer has the gossip key.
    */
   isTrusted: boolean
   /**
