@@ -12,7 +12,7 @@ export const KEY_QUERIES = {
   list: '_serf_list-keys',
 } as const
 
-/** The encoded size of a response, without its payload and the member's name. */
+/** An upper bound for the encoded size of a response, without its payload and the member's name. */
 const ENVELOPE_BYTES = 56
 const MESSAGE_CHARACTERS = 200
 const success: KeyResponse = { ok: true, message: '', keys: [], primary: '' }
