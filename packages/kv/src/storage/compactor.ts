@@ -15,6 +15,12 @@ const RANGE_BYTES = 16 * MIB
  * a large store gets larger ranges.
  */
 const MAX_RANGES = 16
+/**
+ * A compaction starts before the files and its own copies reach this multiple of the store's size
+ * limit. Operators allow twice the limit, and the rest is needed for writes that arrive meanwhile.
+ * A lower value would pause the writers of stores that LevelDB keeps small enough by itself.
+ */
+const LIMIT_FACTOR = 1.65
 
 /**
  * Keeps the files of a database in proportion to its current records.
@@ -95,25 +101,27 @@ export class Compactor {
   private async shouldCompact(recordBytes: number, maxBytes: number): Promise<boolean> {
     const { liveBytes, deadBytes } = this.ledger
     if (!exceeds(recordBytes, liveBytes)) return false
-    // If the files stay large although few records were overwritten or deleted since the last
-    // compaction, another one would not help.
+    // A compaction frees only overwritten and deleted records. Skip it if few have been added since
+    // the last compaction.
     if (deadBytes - this.compactedAtDeadBytes < liveBytes / 8) return false
     const free = await freeBytes(this.database.location)
     // Do not start without enough free space: if a compaction fills the disk, LevelDB refuses all
     // further writes.
     if (free < roomToCompact(liveBytes)) return false
     const isRoomScarce = free < roomToContinue(liveBytes)
-    return isRoomScarce || recordBytes > 2 * liveBytes + LOG_BYTES || exceeds(recordBytes, maxBytes)
+    const isNearLimit =
+      exceeds(recordBytes, maxBytes) &&
+      recordBytes + roomToCompact(liveBytes) > LIMIT_FACTOR * maxBytes
+    return isRoomScarce || isNearLimit || recordBytes > 2 * liveBytes + LOG_BYTES
   }
 
   private async compact(recordBytes: number, maxBytes: number): Promise<void> {
     const { database, ledger } = this
     this.compactedAtDeadBytes = ledger.deadBytes
-    // Limit how much may be written during the compaction, before writers have to wait. The limit
-    // is the present size of the files. It shrinks to an eighth of that as the files approach the
-    // store's size limit, but is never less than one log.
+    // Writes continue during the compaction, and may double the size of the files. If the files are
+    // near the store's size limit or above it, writes may add only an eighth of that limit.
     const spareBytes = Math.min(recordBytes, maxBytes - recordBytes)
-    this.allowanceBytes = Math.max(spareBytes, recordBytes / 8, LOG_BYTES)
+    this.allowanceBytes = Math.max(spareBytes, Math.min(recordBytes, maxBytes) / 8, LOG_BYTES)
     try {
       // First flush LevelDB's log into a table, by compacting an empty range. `compactRange`
       // chooses the levels to compact before it flushes the log, so the first real call would miss

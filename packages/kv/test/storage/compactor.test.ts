@@ -130,6 +130,25 @@ describe('The database files on disk', () => {
   })
 })
 
+// With random keys, LevelDB alone keeps a nearly full store of 256 MiB in about 380 MiB of files.
+test.for([
+  [380, 'does not compact'],
+  [400, 'compacts'],
+])(
+  'with %i MiB of files for a nearly full store of 256 MiB, the Compactor %s',
+  async ([filesMiB, outcome]) => {
+    vi.spyOn(promises, 'statfs').mockResolvedValue({ bavail: 1_000, bsize: MIB })
+    syncBuiltinESMExports()
+    const location = temporaryDirectory()
+    await promises.writeFile(join(location, '1.ldb'), '')
+    truncateSync(join(location, '1.ldb'), filesMiB * MIB)
+    const database = { location, compactRange: vi.fn() }
+    const ledger = { liveBytes: 230 * MIB, deadBytes: 1_000 * MIB, splitKeys: () => [] }
+    await new Compactor(database, ledger).afterWrite(MIB, 256 * MIB)
+    expect(database.compactRange.mock.calls.length > 0).toBe(outcome === 'compacts')
+  },
+)
+
 test('A client that writes faster than a compaction can proceed has to wait until the compaction ends', async () => {
   const [started, ended] = [signal(), signal()]
   vi.spyOn(ClassicLevel.prototype, 'compactRange').mockImplementation(() => {
