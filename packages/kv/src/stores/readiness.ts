@@ -17,8 +17,8 @@ const DEFAULT_TIMEOUT_MS = 60_000
  */
 const SEARCH_MS = 6_000
 /**
- * The minimum wait for other members to appear, in probe intervals. A seed that restarts before it
- * is declared failed is found through probes.
+ * The minimum wait for other members to appear, in probe intervals. If a seed restarts before it is
+ * declared failed, the others find it by probing. So slower probes need a longer wait.
  */
 const SEARCH_PROBES = 6
 const POLL_MS = 20

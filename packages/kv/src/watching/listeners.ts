@@ -69,8 +69,8 @@ export class Listeners {
   private flush(): void {
     const events = this.queue
     this.queue = []
-    // An error from a `dropped` listener is rethrown. If that listener could not save a copy of the
-    // entries, the process should end before the drop is stored.
+    // If a `dropped` listener throws, we rethrow its error. The listener may have failed to save a
+    // copy of the entries, so the process should end before the drop is stored.
     const uncaught: unknown[] = []
     for (const [name, event] of events) {
       for (const listener of this.emitter.listeners(name)) {

@@ -107,8 +107,9 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   }
 
   /**
-   * Whether the log has dropped a change that this watcher still needed. Dropped changes of other
-   * keys do not matter.
+   * Whether the log may have dropped a change that this watcher still needed. Normally only changes
+   * of the watched keys count. But the subscription does not track changes that are older than
+   * itself. So while the watcher reads those, any dropped unread change counts.
    */
   private get hasMissedChanges(): boolean {
     const { place, source, subscription } = this

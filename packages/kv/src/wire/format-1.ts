@@ -26,9 +26,11 @@ const currentFlags = new Map([
 ])
 
 /**
- * Decodes a record of format 1, or returns undefined. Both formats begin with the same version
- * byte, but a record cannot be misread. A delete is encoded identically in both. Any other record
- * fails to decode in the wrong format, because its flags stand for different fields there.
+ * Decodes a record of format 1, or returns undefined. Call it only after `decodeRecord` has failed,
+ * because both formats begin with the same version byte.
+ *
+ * `decodeRecord` cannot misread a record of format 1. A delete is encoded identically in both
+ * formats. Any other record fails to decode there, because its flags stand for different fields.
  */
 export function decodeFormat1Record(bytes: Uint8Array): Write | undefined {
   const reader = new ByteReader(bytes)

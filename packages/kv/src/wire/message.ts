@@ -63,7 +63,8 @@ const bodies = {
   /** Requests the writes of these keys, with their values. */
   fetch: record({ keys: list(text(kvLimits.keyBytes)) }),
   /**
-   * Starts a comparison. It has the sums of the 64 groups in the sender's hash tree, and asks which
+   * Starts a comparison, which finds the writes that the sender lacks. The sender's hash tree
+   * divides its writes into 64 groups. This request has each group's checksum, and asks which
    * groups differ.
    */
   compare: record({ request: uint(), wantsHistory: flag, sums: times(GROUPS, uint()) }),
@@ -76,14 +77,15 @@ const bodies = {
     ),
     history,
     /**
-     * A responder with a small store includes `writes` right away, which saves a new member a round
-     * trip. These are its writes in the hash tree groups where the requester has none.
+     * `writes` saves a new member a round trip. If the responder's store is small, it sends its
+     * writes at once for each hash tree group that is empty at the requester.
      */
     evidence: optional(record({ ...responder, writes })),
   }),
   /**
-   * The second request of a comparison, repeated as needed. It lists the digests that the sender
-   * knows in some leaves, and asks for the other writes there.
+   * Asks for the writes that the sender lacks in some leaves of the hash tree. For each leaf, it
+   * lists the digests (hashes) of the writes that the sender already knows. This request follows
+   * `compare`, and is repeated as needed.
    */
   lack: record({
     request: uint(),
@@ -102,14 +104,14 @@ const bodies = {
     isWhole: flag,
     writes,
     /**
-     * `surplus` lists the requester's writes, by digest, that the responder does not hold. It
-     * covers only the leaves that `doneLeaves` counts.
+     * `surplus` lists the digests that were in the request but match no write of the responder. It
+     * covers only the first `doneLeaves` leaves of the request.
      */
     evidence: optional(record({ ...responder, surplus: numbers })),
   }),
   /**
-   * Reports writes that the sender once had, and whose keys were deleted long ago. The values are
-   * left out.
+   * Tells a peer that some of the writes that it sent us are obsolete. We once had these writes,
+   * but their keys were deleted long ago. The values are left out.
    */
   deleted: record({ writes }),
 }
