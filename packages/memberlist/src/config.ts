@@ -17,8 +17,8 @@ export interface SettingDefinition {
 const hour = 3_600_000
 
 /**
- * Every setting with its LAN default (Go's `DefaultLANConfig`), its range and its meaning.
- * Times are milliseconds, sizes are bytes. All are whole numbers.
+ * Every setting with its LAN default (Go's `DefaultLANConfig`), its range and its meaning. Times
+ * are milliseconds, sizes are bytes. Each value is a whole number or a boolean.
  */
 export const settingDefinitions = {
   protocolVersion: {

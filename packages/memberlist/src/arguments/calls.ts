@@ -150,8 +150,8 @@ export class Calls {
 }
 
 /**
- * Wraps a method so that its arguments are checked. A correct call allocates nothing. Four
- * arguments are enough, because no public method has more parameters.
+ * Wraps a method so that its arguments are checked. A call with correct, plain arguments allocates
+ * nothing. Four arguments are enough, because no public method has more parameters.
  */
 function guarded(
   method: Method,

@@ -15,7 +15,8 @@ import {
 export type Signature = Readonly<Record<string, Shape>>
 
 /**
- * Describes each mistake in the arguments. The sentences name types, since values may be secret.
+ * Describes each mistake in the arguments. Values may be secret, so the sentences usually name only
+ * their types. An unknown name is quoted, with anything that looks like a secret masked.
  */
 export function mistakesIn(signature: Signature, given: ArrayLike<unknown>): string[] {
   const parameters = Object.entries(signature)

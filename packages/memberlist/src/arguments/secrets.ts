@@ -9,8 +9,8 @@ const MAX_ITEMS = 10
 const secrets = [
   // A PEM block or a JSON Web Token.
   /-----BEGIN.*?(?:-----END[^-]*-----|$)|\beyJ[\w-]+\.[\w.-]+/gs,
-  // The password in a URL. It does not match the placeholder `password@host` of our own examples,
-  // or a Windows path after its drive letter.
+  // The password in a URL. The pattern skips `password@host`, which is a placeholder in our own
+  // examples. It also skips a Windows path, where the colon follows a drive letter.
   /(?<=:)(?!(?<=(?:^|[\s"'])[A-Z]:)\/|\/\/|\\|password@host)\S{1,4096}(?=@)/g,
   // A password, secret or token in a URL parameter, a connection string or a JSON field.
   /(?<=(?:password|pwd|secret|token)(?:=|": ?"))[^\s"]+/gi,
@@ -45,8 +45,8 @@ export function withoutSecrets(text: string): string {
 
 /**
  * @internal Formats an invalid value for an error message. The value may be a secret that was
- * passed in the wrong option. So bytes show only their length, and objects only their field names,
- * host and port.
+ * passed in the wrong option. So bytes show only their length. A plain object shows only its field
+ * names, and the values of `host`, `address` and `port`.
  * @param quote the quotation mark to put around a string
  */
 export function shown(value: unknown, quote = ''): string {

@@ -4,7 +4,7 @@ export type Shape = string | Structure
 export interface Structure {
   /**
    * The allowed types, separated by `|`. Each is a result of `kindOf`, a quoted literal, `instance`
-   * for any kind of object, or `any`.
+   * for any object except a promise, or `any`. The type `undefined` also allows null.
    */
   readonly is: string
   readonly each?: Shape

@@ -81,8 +81,9 @@ export class Core {
   /** The connections for crash detection, or undefined if that is turned off in both directions. */
   readonly watchStreams: WatchStreams | undefined
   /**
-   * The number of running `ProvisionalVerdict` tasks, at most `limits.provisionalVerdicts`. Each
-   * task gives a member that was declared dead early a chance to refute.
+   * The number of running `ProvisionalVerdict` tasks, at most `limits.provisionalVerdicts`. A
+   * member can be declared dead before its suspicion would have timed out, for example after a
+   * detected crash. Each task gives one such member a chance to refute.
    */
   provisionalVerdicts = 0
   readonly members: Members

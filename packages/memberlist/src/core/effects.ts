@@ -47,8 +47,9 @@ export type StreamRequest =
   /** A push/pull with one member; see `Engine.beginPushPull`. */
   | { readonly kind: 'push-pull'; readonly record: NodeRecord; readonly isMembersOnly?: boolean }
   /**
-   * Sends a ping that only the named member will answer, and joins the address if an ack comes. The
-   * engine does not wait for the outcome.
+   * Asks the driver to send `message`, a ping, to the address over TCP, and to join that address if
+   * an ack comes. The ping names a member, so no other process will answer it. The engine does not
+   * wait for the outcome.
    */
   | { readonly kind: 'reconnect'; readonly to: Address; readonly message: Uint8Array }
   /**

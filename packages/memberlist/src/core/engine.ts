@@ -160,8 +160,8 @@ export class Engine {
   }
 
   /**
-   * Stops trying to reconnect to this failed member. Does nothing if the member runs hearsay and
-   * not Go's memberlist.
+   * Stops trying to reconnect to a failed Go member that has left for good. Does nothing for a
+   * member that runs hearsay.
    */
   dismiss(name: string): void {
     this.core.sync.dismiss(name)

@@ -4,8 +4,9 @@
  */
 const FIRST = 16
 /**
- * Each successful liveness check (a ping) refills the budget for admitting members unchecked, and
- * multiplies its size by this factor. The initial 16 thus becomes 128, then 1,024, and so on.
+ * The factor by which the budget for unchecked admissions grows. Each time a recently started
+ * member passes its liveness check (a ping), the budget is multiplied and refilled. The initial 16
+ * thus becomes 128, then 1,024, and so on. After a failed check, the growth restarts from 1.
  */
 const GROWTH = 8
 const LASTS_MS = 30_000

@@ -24,9 +24,10 @@ class CandidateQueue {
 }
 
 /**
- * How many recently started members we ping at a time, not counting those that contacted us
- * directly over TCP. We normally check only a small sample, because each ack lets us admit many
- * others unchecked. After a check has failed, the limit is `limits.candidatesPinged` for a while.
+ * How many recently started members we ping at a time. A small sample is normally enough, because
+ * each ack lets us admit many others unchecked. After a check has failed, the limit is
+ * `limits.candidatesPinged` for a while. Members that contacted us directly over TCP have a
+ * separate queue and limit.
  */
 const SAMPLES = 2
 const HOSTS_LAST_MS = 30_000
@@ -88,8 +89,9 @@ export class Admission {
   }
 
   /**
-   * Records which incarnation a member would have if it started now. An incarnation begins as a
-   * start time in seconds, so we can then tell from it how long ago a member started.
+   * Takes our own first incarnation as a reference for the current time. Each hearsay member uses
+   * its start time, in seconds, as its first incarnation. So the reference lets us estimate how
+   * long ago another member started.
    */
   start(incarnation: number): void {
     this.epoch = incarnation - this.core.now / 1_000
@@ -141,8 +143,8 @@ export class Admission {
 
   /**
    * Returns true at most once per host in each period of `HOSTS_LAST_MS`, and false if too many
-   * hosts are recorded. The first member that joins from a host needs no ping, because its TCP
-   * connection proves that the host exists.
+   * hosts are recorded. The first recently started member that joins from a host needs no ping,
+   * because its TCP connection proves that the host exists.
    */
   private isNewHost(host: string): boolean {
     const { hosts, core } = this

@@ -26,14 +26,16 @@ const MOVE_TIMEOUTS = 10
  * the name and stop announcing ourselves. When that process is gone, we take the name back.
  *
  * On a machine with several addresses, the other members may list us, or our predecessor, at an
- * address that we do not advertise. We then receive our own ping, and keep the name.
+ * address that we do not advertise. We then receive our own ping, and keep the name. For the
+ * exception, see `mayMove`.
  */
 export class OwnName {
   /**
-   * Whether we may change our advertised address. This matters when the other members list us at
-   * another address of this machine. They keep that address for as long as it answers. If we may
-   * not adopt it, we treat it as another process's and stop answering pings for our name. That
-   * makes them switch to our advertised address.
+   * Whether we may change our advertised address. It is false if the application chose the address.
+   *
+   * The other members may list us at another address of this machine, and they keep an address for
+   * as long as it answers. If we may not move there, we act as if another process ran there, and
+   * stop answering pings for our name. The other members then switch to our advertised address.
    */
   mayMove = true
   private readonly core: Core
