@@ -79,9 +79,9 @@ async function resolveHost(address: GivenAddress, label: string): Promise<GivenA
 }
 
 /**
- * Whether this member will advertise an IPv6 address. It must then listen on `::`, because 0.0.0.0
- * accepts only IPv4. This happens when our Docker image runs in an IPv6-only pod. The image binds
- * 0.0.0.0 by default, because `::` fails on kernels without IPv6.
+ * Whether this member will advertise an IPv6 address. If so, we replace a bind address of 0.0.0.0,
+ * which accepts only IPv4, with `::`. Our Docker image needs this in an IPv6-only pod. The image
+ * binds 0.0.0.0 by default, because `::` fails on kernels without IPv6.
  */
 function needsIPv6(advertise: GivenAddress | undefined): boolean {
   return isIP(advertise?.host ?? advertiseHost('0.0.0.0') ?? advertiseHost('::') ?? '') === 6

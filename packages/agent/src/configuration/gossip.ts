@@ -19,9 +19,9 @@ export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv
   readonly settings: Settings
   readonly tls: TlsOptions | undefined
   /**
-   * Whether the agent runs the Serf protocol. `--serf` turns it on. Setting Serf's delegate
-   * protocol versions with `--set` also turns it on, because earlier releases joined Serf clusters
-   * that way.
+   * Whether the agent runs the Serf protocol. `--serf` turns it on. Earlier releases joined Serf
+   * clusters by setting Serf's delegate protocol versions with `--set`. That also turns it on,
+   * unless the user sets `serf` to false or gives `--kv go-example`.
    */
   readonly speaksSerf: boolean
 }

@@ -30,8 +30,8 @@ export interface Layers {
 /**
  * Determines the value of every flag. The command line overrides the environment, which overrides
  * the file.
- * @throws CommandFailure with exit code 2 and a message that gives the invalid value and the
- * expected form
+ * @throws CommandFailure with exit code 2 if a value is invalid. The message gives the expected
+ * form, and never shows the value of a secret flag.
  */
 export function resolveFlags<F extends Flags>(flags: F, layers: Layers): Resolved<F> {
   const values: Record<string, unknown> = {}

@@ -1,5 +1,6 @@
 /**
- * Advice for an agent whose data directory is a copy, used by the log, `doctor` and `kv export`.
+ * Advice for an agent that runs on a copy of another agent's data directory. The log, `doctor` and
+ * `kv export` show it.
  */
 export const copyRemedy = {
   join: 'If it belongs in that cluster, restart it with --join and the address of a member.',

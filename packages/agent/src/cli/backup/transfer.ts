@@ -54,8 +54,8 @@ export async function* readEntries(
   prefix: string | undefined,
   check: (caveats: Caveats) => void,
 ): AsyncGenerator<ExportPart> {
-  // Agents of 0.6 and 0.7 warn that they may lack keys only in a response header, not in the body.
-  // Older agents do not warn at all.
+  // Agents of 0.6 and 0.7 use only a response header to warn that they may lack keys. Older agents
+  // do not warn at all.
   let byHeader: string | false = false
   client.onIncomplete = () => {
     byHeader = 'it has not caught up with the other members'
@@ -106,8 +106,8 @@ export async function writeEntries(
     : [MAX_CALLS, kvLimits.valueBytes]
   for await (const lines of groups(parts, maxLines, maxBytes, (line) => Buffer.byteLength(line))) {
     // A proxy may reject a body above `PROXY_BODY_BYTES`. If the batch is that large, send its last
-    // line separately. The other lines always fit, because together they are smaller than
-    // `batchBytes`.
+    // line separately. The other lines always fit: together they are smaller than `batchBytes`,
+    // which is well below the proxy's limit.
     const bodyBytes = lines.reduce(
       (sum, line) => sum + Buffer.byteLength(line) + 1,
       bodyOf([]).length,

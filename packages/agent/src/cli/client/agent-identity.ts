@@ -34,7 +34,8 @@ export class AgentIdentity {
   }
 
   /**
-   * Whether the agent reports a coordinator. False if it joined by address, or is older than 0.5.
+   * Whether the agent's configuration shows which coordinator it uses. False if it has no
+   * coordinator, or is older than 0.5.
    */
   get namesCoordinator(): boolean {
     return this.configuredIds('coordinator').length > 0

@@ -84,8 +84,8 @@ export interface ReceivedEvent {
 const maxLineLength = 32 * 1_048_576
 
 /**
- * We give up after this long without data, because a hung agent or a dead host never closes the
- * connection.
+ * We close a stream after this long without data, because a hung agent or a dead host never closes
+ * the connection.
  */
 const MAX_SILENCE_MS = 3 * httpLimits.heartbeatMs
 

@@ -120,9 +120,9 @@ interface Group {
   readonly summary: string
   readonly examples: AnyCommand['examples']
   /**
-   * The read-only subcommands to suggest when the user forgets to type one. For `['list', 'get']`,
-   * `hearsay map flags` suggests `list`, and `hearsay map flags checkout` suggests `get`. The
-   * number of operands selects the item.
+   * The read-only subcommand to suggest when the user forgets to type one. The first item is for
+   * one operand, and the second for two. With `['list', 'get']`, `hearsay map flags` suggests
+   * `list`, and `hearsay map flags checkout` suggests `get`.
    */
   readonly guesses?: readonly ('get' | 'list' | undefined)[]
 }

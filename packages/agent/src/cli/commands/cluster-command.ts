@@ -34,15 +34,15 @@ export const limitFlags = {
 
 const joinMs = 10_000
 /**
- * The extra time that the agent gets to reply, after its own timeout for the application's
- * processes has passed.
+ * A margin in the request's timeout. The agent needs time to reply after it has stopped waiting for
+ * the application's processes.
  */
 const answerMs = 2_000
 
 /**
  * Defines a command that also works without a running agent. It uses the agent that the user named,
  * or else a suitable agent at the default address. If there is neither, it starts a temporary agent
- * in its own process. That agent joins the application's cluster until the command ends.
+ * inside the CLI's process. That agent joins the application's cluster until the command ends.
  */
 export function clusterCommand<Own extends Flags, Input = undefined>(
   specification: Omit<ClientSpecification<Own>, 'run' | 'changes'> & {
@@ -88,8 +88,8 @@ export function clusterCommand<Own extends Flags, Input = undefined>(
 
 /**
  * Returns the reason why the agent at the default address must not be used, or undefined if it may
- * be used. An agent is also rejected if we cannot verify which cluster it belongs to. The command
- * then joins the application's cluster itself, which is safer.
+ * be used. If environment variables select a cluster, we must be able to verify that the agent
+ * belongs to it. Otherwise it is safer for the command to join that cluster itself.
  */
 async function whyNotDefaultAgent({
   surroundings: { environment, interrupted },

@@ -57,15 +57,15 @@ export interface ClientSpecification<Own extends Flags>
   extends Omit<CommandSpecification<ClientFlags<Own>, ClientInvocation<Own>>, 'flags'> {
   readonly flags?: Own
   /**
-   * An environment variable that the agent does not have to match. Normally a mismatch means that
-   * the agent belongs to another cluster. But a user may run `keys add` to give the agent the key
-   * in `HEARSAY_KEY`.
+   * An environment variable to skip when we check that the agent belongs to the user's cluster. For
+   * example, `keys add` skips `HEARSAY_KEY`, because the user may be about to give the agent that
+   * key.
    */
   readonly changes?: ClusterVariable
   /**
-   * Set this if the command calls `introduceAgent` itself. By default, a line that names the
-   * cluster and the agent goes to stderr before the command runs. `kv export` must be able to skip
-   * that line, because a terminal would mix it into the exported data.
+   * Set this if the command calls `introduceAgent` itself. By default, that function prints the
+   * names of the cluster and the agent to stderr before the command runs. `kv export` omits them
+   * when it exports to a terminal, where they would mix with the data.
    */
   readonly introducesAgent?: boolean
 }

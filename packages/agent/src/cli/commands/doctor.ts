@@ -26,8 +26,8 @@ export const doctor = clusterCommand({
     // A temporary agent (`visitor`) has just started, so let it connect to all members first. By
     // default we wait only briefly, because a frozen member would otherwise delay the report. The
     // user can allow more time with `--timeout`. That helps if our firewall blocks incoming
-    // connections: a member that is dialling us accepts our connection only after its own attempt
-    // has failed.
+    // connections, because a member may refuse our connection for a while as it tries to connect to
+    // us.
     const hasTimeout = resolved.origins.timeout.source !== 'default'
     await visitor?.connected(hasTimeout ? values.timeout : undefined)
     const whole = await viewOf(client)
@@ -83,9 +83,9 @@ async function viewOf(client: ApiClient): Promise<ViewJson> {
 }
 
 /**
- * Removes the visitor (this command's temporary agent) from the members and verdicts. It also
- * removes suggested commands that need a running agent, because the visitor exits with this
- * command.
+ * Removes the visitor (this command's temporary agent) from the members, and drops findings that
+ * concern only the visitor. It also removes suggested commands that need a running agent, because
+ * the visitor exits with this command.
  */
 function withoutVisitor(view: ViewJson, visitor: string): ViewJson {
   const needsAgent = ({ command = '' }) => /^hearsay (forget|join|events|keys) /.test(command)

@@ -15,8 +15,8 @@ import { command, type Invocation } from './command.ts'
 import { readAll } from './input.ts'
 
 /**
- * The maximum size of an input. Each input is read completely, and a larger one would not fit into
- * a JavaScript string.
+ * The maximum size of an input. A text input is read into one JavaScript string, which holds at
+ * most about 512 MiB.
  */
 const MAX_INPUT_BYTES = 500 * 1_048_576
 

@@ -29,9 +29,9 @@ export function fishScript({ next, flags }: Vocabulary): string {
 }
 
 /**
- * Returns the fish functions that the conditions call. `__hearsay_path` prints the words before the
- * first flag, with the prefix `flagged` if the line has a flag. `__hearsay_command` prints the
- * command whose flags should be offered.
+ * Returns the helper functions of the fish script. `__hearsay_path` prints the subcommand typed so
+ * far. After a flag, it puts `flagged` in front, so that no further subcommand is offered.
+ * `__hearsay_command` prints the command whose flags should be offered.
  */
 function helpers(names: readonly string[]): string {
   return `function __hearsay_words

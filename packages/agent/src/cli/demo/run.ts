@@ -27,9 +27,9 @@ const keptEvents = 16
 const drawn = new Set<AgentEvent['event']>(['join', 'suspect', 'alive', 'fail', 'leave', 'message'])
 
 /**
- * Runs `hearsay cluster` until it is interrupted or all agents have exited. On a terminal it draws
- * a live table. Otherwise it prints a line for each event of the first running agent, and reports
- * when the processes are ready and when one exits.
+ * Runs `hearsay cluster` until it is interrupted or all agents have exited. With table output on a
+ * terminal, it draws a live table. Otherwise it prints a line for each event of the first running
+ * agent, and reports when the processes are ready and when one exits.
  */
 export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
   const { hints, interrupted, nodes, output } = options

@@ -46,9 +46,9 @@ export function inspectPacket(
     walk(bytes, position, bytes.length, wire.MAX_NESTED_LAYERS)
     return
   }
-  // The whole packet is compressed. A real member limits this outer layer separately from the
-  // messages inside it. So the layer uses up neither a nesting level nor any of the decompression
-  // budget (`allowance`).
+  // The whole packet is compressed. A real member does not count this outer layer towards its
+  // limits for nested layers, so we do not either. The nesting depth and the decompression budget
+  // (`allowance`) stay unchanged.
   const content = peelCompression(context, bytes, position + 1, bytes.length, allowance)
   walk(content, 0, content.length, wire.MAX_NESTED_LAYERS)
 }
@@ -64,9 +64,9 @@ function inspectMessage(bytes: Uint8Array, start: number, end: number): Inspecte
 }
 
 /**
- * Decrypts the packet if it is encrypted. Packets have no type byte for encryption, so the only way
- * to find out is to try the keys. If no key fits and the bytes do not look encrypted, they are
- * treated as plaintext, as by a member that does not verify incoming packets.
+ * Decrypts the packet if it is encrypted. Packets have no type byte for encryption, so we try the
+ * keys. If no key fits and the bytes do not look encrypted, they are treated as plaintext. A member
+ * does the same when it accepts unencrypted packets.
  */
 function peelEncryption(
   { keyring, layers }: Context,

@@ -6,8 +6,8 @@ import { shellQuote } from '../../output/shell-quote.ts'
 const notRepeated = new Set('seed runs report workers force output color config shrink'.split(' '))
 
 /**
- * Returns the flags that are needed to repeat a simulation, as the user wrote them and quoted for a
- * shell.
+ * Returns the user's flags, quoted for a shell, for a command line that repeats a simulation. The
+ * caller adds the seed and the number of runs.
  */
 export function repeatable(flags: Flags, texts: Given): string {
   const repeated = Object.keys(flags).filter((key) => !notRepeated.has(key))

@@ -117,8 +117,8 @@ function candidatesOf(
 }
 
 /**
- * Returns the file's base name as its label, or the full path if another file has the same base
- * name.
+ * Returns the file's base name without `.json` as its label. If another file would get the same
+ * label, it returns the path instead.
  */
 function labelOf(file: string, files: readonly string[]): string {
   const short = (path: string) => (path.split('/').at(-1) ?? path).replace(/\.json$/, '')
