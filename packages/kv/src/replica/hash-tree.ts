@@ -43,8 +43,8 @@ export class HashTree {
 
   /**
    * Adds a write.
-   * @param before the key's current write, which is replaced. Removing it first would rebuild the
-   * leaf's Map.
+   * @param before the key's current write, which is replaced. Replacing it here is cheaper than
+   * calling `remove` first, which can discard the leaf's Map.
    */
   add(write: Write, before?: Write): void {
     const { leaf } = write

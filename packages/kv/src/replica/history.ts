@@ -95,8 +95,9 @@ export class ReplicaHistory {
     for (const [originId, numbers] of other.byOrigin) {
       count += numbers.countOutside(this.recall(originId), limits.get(originId) ?? Infinity)
     }
-    // A history at its size limit evicts records, even of writes that the replica still holds. The
-    // loop above has wrongly counted those writes as missed, so subtract them.
+    // Subtract the writes that the replica holds but the loop above has counted as missed. That
+    // happens when our history is at its size limit, and has forgotten the processes that made
+    // them.
     for (const { origin, number } of this.isFull && count > 0 ? entries : []) {
       const isCounted = other.has(origin.id, number) && number < (limits.get(origin.id) ?? Infinity)
       if (isCounted && this.recall(origin.id)?.has(number) !== true) count--
@@ -132,10 +133,10 @@ export class ReplicaHistory {
    */
   merge(others: readonly OriginHistory[]): void {
     const places = new Map([...this.needed].map((originId, place) => [originId, place]))
-    // Decide the eviction order of the merged origins (writing processes). A lower `place` is
-    // evicted sooner. Origins that bring new writes follow the order of `others`. But that history
-    // may be months old, and must not displace our most recent origins. So the places that it
-    // assigns stay below half of `kvLimits.origins`.
+    // Sort the origins (writing processes) for eviction: the lowest `place` is evicted first. An
+    // origin that brings new writes gets its place from its position in `others`. But `others` may
+    // be months old, and must not displace our most recent origins. So these new places stay below
+    // half of `kvLimits.origins`.
     let place = kvLimits.origins / 2
     for (const { originId, numbers } of [...others].reverse()) {
       const ours = places.get(originId)

@@ -154,8 +154,9 @@ export class IncomingWrites {
       keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
-    // A comparison that finds only large values accepts no write itself, and so starts a backoff.
-    // Those values have now arrived, and the peer may have more. End the backoff.
+    // All requested values have arrived, and the peer may have more, so allow the next comparison
+    // at once. A backoff may be running: large values are fetched separately, so a comparison that
+    // finds nothing else counts as having brought no writes.
     else if (!this.core.state.isFull) peer.nextComparisonAt = 0
   }
 

@@ -19,7 +19,7 @@ const USUAL_DROPS_PART = 0.1
 const KEYS_AT_ONCE = 50_000
 /**
  * Suppose that a peer seems to have lost one of our values. Another peer may yet prove that the key
- * was deleted. We wait this long for that proof before we write the value again.
+ * was deleted. We wait at least this long for that proof before we write the value again.
  */
 const PATIENCE_MS = 20_000
 
@@ -69,9 +69,9 @@ export interface Findings {
 export class LongAbsence {
   private readonly core: ReplicaCore
   /**
-   * Values that a comparison has shown to be deleted, but that we still hold. Usually they are too
-   * recent to drop. If another peer lacks one of them, we must not restore it as if that peer had
-   * lost it.
+   * Keeps us from writing a deleted value again just because another peer lacks it. The set has the
+   * values that a comparison has shown to be deleted, but that we have not dropped yet. Usually
+   * they are too recent to drop.
    */
   private readonly explained = new WeakSet<Write>()
 
@@ -84,16 +84,16 @@ export class LongAbsence {
   }
 
   /**
-   * Remembers a recent write of the peer, so that `countMissed` can skip it and the peer's later
-   * writes. A recent delete still has its tombstone, so it cannot explain a key that has vanished
-   * without one.
+   * Remembers a recent write of the peer. `countMissed` counts the missed writes that could have
+   * removed a key without leaving a tombstone. It skips this write and the peer's later ones,
+   * because a recent delete still has its tombstone.
    */
   pushed(peer: ReplicaPeer, { writes }: MessageOf<'push'>): void {
     const first = writes.at(0)
     if (first?.origin.name !== peer.name) return
-    // Estimate when the write was made. A timestamp in the future is useless for that. So is the
-    // arrival time, since this process may have been frozen. Fall back on the last time that the
-    // peer answered a status message promptly.
+    // Estimate when the write was made. Use its timestamp, unless that is `maxSkewMs` or more ahead
+    // of our clock. In that case, use the last time that the peer answered a status message
+    // promptly. The arrival time is unreliable, because this process may have been frozen.
     const ms = first.ms < this.core.time + this.core.settings.maxSkewMs ? first.ms : peer.answeredMs
     if (!this.isYoung({ ms })) return
     if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return
@@ -101,9 +101,10 @@ export class LongAbsence {
   }
 
   /**
-   * Collects the values that the peer has refused because it believes that their keys were deleted.
-   * The peer reports them in `deleted` messages, and does so again in every comparison with us.
-   * Once a message only repeats known values, we treat the list as complete.
+   * Handles a `deleted` message, in which the peer lists values that it has refused from us because
+   * it believes that they were deleted. We collect these values, so that `settle` can decide
+   * whether to drop them. The peer lists them again in every comparison with us. Once a message
+   * adds no new value, we treat the collection as complete.
    */
   reported(peer: ReplicaPeer, { writes }: MessageOf<'deleted'>): void {
     const { state, time } = this.core

@@ -26,10 +26,10 @@ export class OwnWrites {
   /** The sequence number of the last local write that can no longer be undone. */
   settledNumber = 0
   /**
-   * The sequence number of the last local write that replaced an old value (see `mayBeDeleted`). A
-   * peer may have deleted that value long ago. If the disk refuses our write, the value returns,
-   * and a merged history would hide that we have missed the delete. So `Comparisons.mergeHistory`
-   * waits until this write is stored.
+   * The sequence number of the last local write that replaced an old value (see `mayBeDeleted`).
+   * `Comparisons.mergeHistory` waits until this write is stored, because the old value returns if
+   * the disk refuses the write. A peer may have deleted that value long ago. Merging the peer's
+   * history would record the delete as received, and we would never notice that we missed it.
    */
   hidingNumber = 0
   undone = 0

@@ -20,8 +20,9 @@ export class ReplicaPeer {
    */
   isCaughtUpWith = false
   /**
-   * Whether `isCaughtUpWith` was ever true before. That flag is cleared again if a later comparison
-   * ends while values are still being fetched, but this one stays set.
+   * Whether `isCaughtUpWith` has ever been true just before a comparison ended. An incomplete
+   * comparison clears `isCaughtUpWith`, for example if values are still being fetched. This flag
+   * stays set.
    */
   wasCaughtUpWith = false
   /**
@@ -49,8 +50,9 @@ export class ReplicaPeer {
    */
   dropped = 0
   /**
-   * `reported` has our values that the peer has refused, because it believes that their keys were
-   * deleted. `isReportComplete` is true if its last `deleted` message added none.
+   * The values that the peer has refused from us, because it believes that they were deleted. It
+   * lists them in `deleted` messages. `isReportComplete` is true if the last such message added no
+   * value to this set.
    */
   readonly reported = new Set<Write>()
   isReportComplete = false

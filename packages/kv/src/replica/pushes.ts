@@ -8,7 +8,7 @@ import type { Write } from './write.ts'
 
 /**
  * In a large cluster, two pushes to the same member are at least this far apart. The writes in
- * between are batched.
+ * between are batched. `drain` ignores this interval.
  */
 const PUSH_MS = 5
 /**
@@ -24,7 +24,7 @@ const FORGOTTEN_AT_ONCE = 1_000
 const WINDOW = 4
 
 /**
- * Sends new local writes to the peers as soon as they are stored. This class does not resend a lost
+ * Sends new local writes to the peers after they are stored. This class does not resend a lost
  * push: the peer finds the missing writes when it next compares its entries with ours.
  */
 export class Pushes {
@@ -144,7 +144,8 @@ export class Pushes {
 
   /**
    * Returns another member's write that has replaced our write of this key. We push that write in
-   * place of ours, because otherwise the peer might have neither.
+   * place of ours, because otherwise the peer might have neither. Returns undefined if the peer
+   * made that write, or if we have already pushed it to the peer.
    */
   private foreignWinner({ key }: Write, peer: ReplicaPeer): Write | undefined {
     const { entries, self } = this.core.state
@@ -154,9 +155,9 @@ export class Pushes {
   }
 
   /**
-   * Removes from the queue the writes that have been pushed to every peer. If the queue has grown
-   * too long because a peer is slow, it is emptied, and that peer gets the writes when it next
-   * compares its entries with ours.
+   * Trims the queue by removing, in bulk, the writes that all `pushTargets` have been sent. If the
+   * queue has grown too long because a peer is slow, it is emptied. That peer gets the writes when
+   * it next compares its entries with ours.
    */
   private forget(): void {
     const isTooLong = this.writes.length > kvLimits.pushedWrites

@@ -159,8 +159,9 @@ export class Replica {
   }
 
   /**
-   * Writes a key, or deletes it if `value` is undefined. With `acks` or tracing, a `confirmed`
-   * event follows for each member that stores the write.
+   * Writes a key, or deletes it if `value` is undefined. With `acks` or tracing, `confirmations`
+   * tracks the write for a limited time. Each member that confirms it in that time causes a
+   * `confirmed` event.
    * @throws KvError ERR_KV_FULL
    */
   write(

@@ -115,9 +115,9 @@ export class ReplicaResponder {
       const lacking = [...entries.writesIn(leaf)].filter(({ digest }) => !unmatched.delete(digest))
       for (const write of lacking) {
         const { valueBytes } = write
-        // Skip a value that the requester has no room for. But a value needs no extra room if it
-        // replaces another one. That is possible if the requester has writes in this leaf that we
-        // lack (`unmatched`), so send the value in that case.
+        // Skip a value that the requester has no room for. Make an exception if the requester has
+        // writes in this leaf that we lack (`unmatched`). The value may replace one of them, and so
+        // may fit after all.
         if (valueBytes > roomLeft && unmatched.size === 0) {
           isWhole = false
           continue

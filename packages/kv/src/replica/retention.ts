@@ -58,13 +58,14 @@ export class Retention {
       return
     }
     const { tombstoneLifeMs, maxSkewMs } = this.settings
-    // A tombstone that is already old when it arrives still stays for an eighth of the usual
-    // lifetime, so that it can reach the other members.
+    // Give even an old tombstone an eighth of the usual lifetime from now, so that it can reach the
+    // other members. A full store may still evict it sooner.
     const at = Math.max(endOf(write) + tombstoneLifeMs, time + tombstoneLifeMs / 8)
     if (isHorizon(write)) {
       this.fixed.add(at, write)
       // The timestamp of this special tombstone says up to which time a member has evicted expired
-      // keys. Ignore it if it is in the future, because it then comes from a wrong clock.
+      // keys. Ignore a timestamp that is more than `maxSkewMs` ahead, because it comes from a wrong
+      // clock.
       if (write.ms <= time + maxSkewMs) this.horizon = Math.max(this.horizon, write.ms)
     } else if (write.isDelete) this.deleted.add(at, write)
     else this.expired.add(at, write)
@@ -103,8 +104,8 @@ export class Retention {
   }
 
   /**
-   * Whether this tombstone is due to be forgotten, because it is too old or its room is needed. For
-   * a write with a value, returns the answer for a tombstone of the same age.
+   * Whether this tombstone is due to be forgotten, because it is too old or its room is needed. A
+   * write that has a value is judged as if it were a delete with the same timestamp.
    */
   isForgotten(write: Write, time: number): boolean {
     return endOf(write) + this.settings.tombstoneLifeMs <= time || this.isForgottenEarly(write)

@@ -140,7 +140,8 @@ export class ReplicaState {
   }
 
   /**
-   * The bytes available for new entries, including the room that evicting expired keys would free.
+   * The bytes available for new entries. Expired keys can be evicted at any time, so their fixed
+   * overhead (`entryOverheadBytes`) counts as available.
    */
   get room(): number {
     const evictable = this.retention.expiredCount * kvLimits.entryOverheadBytes
@@ -166,8 +167,8 @@ export class ReplicaState {
    */
   hasRoomToDelete(key: string): boolean {
     const current = this.entries.get(key)
-    // Deleting an expired key needs room. The expired entry can be evicted at any time, so its
-    // space counts as free. The tombstone of a delete cannot be evicted so soon.
+    // Deleting an expired key counts as needing new room. The store could evict the expired entry
+    // at any time, but it must keep the tombstone of a delete for a while.
     if (current !== undefined && (current.hasValue || current.isDelete)) return true
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key)
     return this.blindBytes + bytes <= (this.blindBytes + this.room) * BLIND_SHARE
@@ -206,9 +207,9 @@ export class ReplicaState {
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
-    // Ignore a tombstone that is old enough to be forgotten, and do not record it as received. The
-    // value that it removed may still reach us. `LongAbsence` drops such a value only if it sees
-    // that we have missed a write that could have removed it.
+    // Ignore a tombstone that is old enough to be forgotten. Do not record it as received, because
+    // the value that it removed may still reach us. `LongAbsence` can drop that value only if our
+    // history shows that we have missed a write.
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
     // The history may show that we received this write before. If its key has no value now,
     // something has removed the write since. That is so even if the key has a tombstone, because
@@ -227,14 +228,15 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
-    // `BLIND_SHARE` limits the room for an operator's deletes of keys that this member did not
-    // have. A stored delete does not say whether the key existed, so count it against that limit.
+    // Deletes of keys that this member did not have are called blind, and their room is limited
+    // (`BLIND_SHARE`). The storage does not record whether a delete was blind, so assume that it
+    // was.
     write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
-    // This entry may be an expired value. Make sure that `discardedUntil` covers its expiry time,
-    // which release 0.6 did not always do. We need `discardedUntil` to notice that the clock was
-    // ahead.
+    // If this entry has expired, raise `discardedUntil` to its expiry time. The stored
+    // `discardedUntil` can be too low if release 0.6 wrote it. We rely on it to notice that the
+    // clock was ahead.
     else this.endValue(write)
   }
 
@@ -267,8 +269,9 @@ export class ReplicaState {
       const isVoid = isTooFarAhead(write, time)
       if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
-      // Our clock may still be ahead, so this repair may have to run again. `discardedUntil`
-      // triggers it, and was reset above. Raise it for each entry that stays expired.
+      // Our clock may still be ahead, so this repair may have to run again. It runs when
+      // `discardedUntil` is too far in the future, but we have just reset that field. So raise
+      // `discardedUntil` again for each entry that stays expired.
       if (write.isHeld && !write.hasValue) this.endValue(write)
     }
     this.history.clear()
@@ -394,8 +397,9 @@ export class ReplicaState {
   }
 
   /**
-   * Marks the store as full if the loaded entries exceed `maxBytes`. That happens after the limit
-   * was lowered, because loading ignores the limit.
+   * Marks the store as full if the loaded entries exceed `maxBytes`, even after allowing for
+   * expired keys that can be evicted. That happens after the limit was lowered, because loading
+   * ignores the limit.
    */
   checkLimit(): void {
     if (this.bytes > this.settings.maxBytes && this.room === 0) this.refuse(1, undefined)

@@ -90,9 +90,9 @@ export class Statuses {
         const isHistoryNews = status.historySum !== state.history.sum
         if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
       }
-      // Set `isCaughtUpWith` only after the calls of `begin` above, which skip their usual wait
-      // while it is false. A new member then requests the peer's history at once, because the peer
-      // may be about to leave.
+      // Set `isCaughtUpWith` only after calling `begin`. While the flag is false, `begin` may start
+      // right after a comparison with another peer. A new member needs this peer's history at once,
+      // because the peer may be about to leave.
       peer.isCaughtUpWith = true
       if (status.sum !== 0) state.caughtUpAt = this.core.time
       return

@@ -34,7 +34,7 @@ export interface WriteFields {
   readonly expiresAt: number
   /**
    * The value. It is undefined for a delete, for an expired write, and for a write that was sent
-   * without its value.
+   * without its value. A write also loses its value after it has been replaced for good.
    */
   readonly value: Uint8Array | undefined
 }
