@@ -28,8 +28,8 @@ export const httpLimits = {
    */
   smallAnswerBytes: 64 * KiB,
   /**
-   * While requests wait for memory, a client that transfers fewer bytes per second than this is
-   * disconnected.
+   * The minimum transfer rate, in bytes per second, for a request or response that holds part of
+   * `bodyBytes`. A slower client is disconnected, but only while other requests wait for memory.
    */
   slowestBytes: 64 * KiB,
   /**
@@ -46,8 +46,8 @@ export const httpLimits = {
    */
   allBehindBytes: 64 * MiB,
   /**
-   * A starting agent delays requests while it copies the other members' keys. It stops delaying
-   * them after this long, even if the copy is incomplete.
+   * While a starting agent copies the other members' keys, it delays the requests that depend on
+   * existing keys. It stops delaying them after this long, even if the copy is incomplete.
    */
   firstCopyMs: 10_000,
   /** Maximum requests that wait while an agent loads its store from disk. More are refused. */

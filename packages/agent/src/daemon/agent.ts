@@ -141,8 +141,8 @@ export class Agent implements AgentServices, Disposable {
       // `left` must be the last one.
       if (this.hasLeft) return
       if (event.type === 'message' && this.isInternal(event.bytes)) return
-      // Skip the `forget` event of a failed member that the agent still lists, even though the
-      // gossip protocol has dropped it.
+      // Gossip emits `forget` when it drops a failed member. The agent lists failed members for
+      // longer, so skip the event while this member is still listed.
       if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
       if (!isVisible(event)) return
       this.afterReady(() => {
@@ -457,8 +457,8 @@ const handOverMs = 1_000
  */
 const handOverKeysMs = 24_000
 /**
- * A leaving agent may have to find a new member to take over its keys. That member needs every key,
- * not only the last few writes, so leaving gets this longer timeout.
+ * The minimum timeout for leaving, if the agent had to find a new member to take over its keys. It
+ * is long, because that member must copy every key, not only the last few writes.
  */
 const firstCopyLeaveMs = 40_000
 

@@ -13,8 +13,8 @@ const consequences = {
 const MAX_STEPS = 5
 
 /**
- * Turns the `health()` results of the application's processes into one diagnosis (verdict) for each
- * status.
+ * Turns the `health()` results of the application's processes into diagnoses (verdicts): one for
+ * the degraded processes, and one for those that are still joining.
  */
 export function applicationHealth(snapshot: Snapshot): VerdictJson[] {
   return (['degraded', 'joining'] as const).flatMap((code) => {

@@ -23,12 +23,13 @@ export class BlockedPorts implements Disposable {
   /** Checks whether ports are open. That is all we need to know, so the handshake is a no-op. */
   private readonly portProbe = new PortProbe(() => Promise.resolve(true))
   /**
-   * When the link to each member was first seen to be down, by name. Bound: one entry per member.
+   * When the link (TCP connection) to each member was first seen to be down, by name. Only current
+   * members have an entry, which limits the size.
    */
   private lostLinks = new Map<string, number>()
   /**
-   * The members with which a TCP exchange on the gossip port has failed. Bound: one entry per
-   * member.
+   * The members with which a TCP exchange on the gossip port has failed, by name. `problems`
+   * removes those that are no longer alive, which limits the size.
    */
   private readonly exchanges = new Map<string, { readonly since: number; isBlocked: boolean }>()
 

@@ -10,8 +10,9 @@ import type { Report } from './report.ts'
 const keptMs = 3_600_000
 const maxChanges = 1_000
 /**
- * A member is reported as flapping (repeatedly going down and coming back) if, within this period,
- * it is suspected `flappingSuspicions` times or fails `flappingFailures` times.
+ * The period in which we look for flapping (repeatedly going down and coming back). A member that
+ * is alive again counts as flapping if it was suspected `flappingSuspicions` times, or failed
+ * `flappingFailures` times.
  */
 const flappingMs = 600_000
 const flappingSuspicions = 5
@@ -23,8 +24,8 @@ const flappingFailures = 2
  */
 const awayMs = 3_000
 /**
- * Members that fail within this time of each other suggest a network fault, and do not count as
- * flapping.
+ * If different members fail within this time of each other, a network fault is likely. Those
+ * failures do not count towards flapping.
  */
 const togetherMs = 30_000
 

@@ -13,13 +13,11 @@ import { viewJson } from './view-json.ts'
 
 const requests = { report: 'hearsay:sees', changes: 'hearsay:changes' } as const
 
-/**
- * How long to wait for a member's report. Members answer within a few ms, unless they are frozen.
- */
+/** How long to wait for a member's report. A healthy member answers within a few ms. */
 const answerMs = 1_000
 /**
- * How long an unresponsive member has to answer our join attempt, once its port has accepted a
- * connection.
+ * If an unresponsive member's port accepts connections, we read its member list and then join it.
+ * This is the timeout for each of the two steps.
  */
 const handshakeMs = 1_500
 /** How long the diagnosed view of the cluster is cached. */
@@ -37,8 +35,8 @@ const maxSilentChecks = 5
  */
 const maxAskedAtOnce = 8
 /**
- * How long the diagnosis is cached for metrics, per member of the cluster. A diagnosis sends a
- * request to each peer. So polling the metrics costs at most about ten requests a second, whatever
+ * How long the diagnosis is cached for metrics, per member of the cluster. A diagnosis asks each
+ * peer for a report. So polling the metrics requests at most about ten reports a second, whatever
  * the cluster's size.
  */
 const perMemberMs = 100
@@ -104,8 +102,8 @@ export class Diagnosis implements Disposable {
 
   constructor(parts: DiagnosisParts) {
     this.parts = parts
-    // To check that a member answers on an open port, we try to join it. This also brings back a
-    // member whose network connection was cut.
+    // An open port does not prove that the member is responsive, so we also try to join the member.
+    // If only its network connection was cut, the join brings it back into the cluster.
     this.portProbe = new PortProbe((target) => parts.list.internal.reconnect(target, handshakeMs))
     this.reporter = new Reporter(parts)
     parts.peers.answer(requests.report, anything, () => {
@@ -116,8 +114,8 @@ export class Diagnosis implements Disposable {
     parts.list.on('event', (event) => {
       if (event.type === 'leave') this.processes.delete(event.member.name)
       if (parts.list.members.length > maxObservers) return
-      // Collect the other agents' reports now. Agents that started before this one may know of
-      // failures that it has missed.
+      // After our own join or a member's failure, collect the other agents' reports. Agents that
+      // started before this one may know of failures that it has missed.
       if (event.type === 'joined' || event.type === 'fail') void this.view()
       // Ask a new member at once how it was started (by systemd, in a container and so on). The
       // advice for a hung member needs that, and by then the member cannot answer.
@@ -185,9 +183,9 @@ export class Diagnosis implements Disposable {
   /** Finds out whether probes fail because of their targets or because of our own network. */
   private async checkIsolation(): Promise<void> {
     const isAnswered = await this.isAnyPeerAnswering()
-    // Too many unanswered checks make this agent unready. That would be wrong in a cluster of two:
-    // if the peer has crashed, only this agent can serve the clients. So counting starts only if
-    // there are at least two peers.
+    // This agent becomes unready if no peer answers several checks in a row. That would be wrong in
+    // a cluster of two: if the peer has crashed, only this agent can serve the clients. So we start
+    // counting unanswered checks only if there are at least two peers.
     const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
     const isSilent = !isAnswered && hasPeers && this.parts.failures.hasUnansweredProbes
     this.silentChecks = isSilent ? this.silentChecks + 1 : 0

@@ -36,26 +36,29 @@ export interface FailureTrackerOptions {
 }
 
 /**
- * Remembers failed members until they return, are dismissed, or expire after `forgetAfterMs`. The
- * protocol soon forgets them, but an operator who looks an hour later must still see which members
- * are missing.
+ * Remembers failed members. The gossip protocol soon forgets them, but an operator who looks an
+ * hour later must still see which members are missing. A member is normally kept until it returns,
+ * is dismissed, or expires after `forgetAfterMs`.
  *
  * Without a gossip key, member names can be forged. In that case, a member that never answered a
- * probe is forgotten when the protocol forgets it.
+ * direct probe is forgotten when the protocol forgets it.
  */
 export class FailureTracker implements Disposable {
   private readonly options: FailureTrackerOptions
   private readonly now: () => number
-  /** The failed members by name, in the order in which they were recorded. Bound: `maxFailures`. */
+  /**
+   * The failed members by name, in the order in which they were recorded. At most `maxFailures` are
+   * kept.
+   */
   private readonly failures = new Map<string, Failure>()
   /**
-   * When each member was dismissed, so that other agents' reports do not bring it back. Bound:
-   * `maxFailures`.
+   * When each member was dismissed, so that other agents' reports do not bring it back. At most
+   * `maxFailures` entries are kept.
    */
   private readonly dismissed = new Map<string, number>()
   /**
-   * When each member last answered one of our probes. Bound: one entry per member that the gossip
-   * protocol knows.
+   * When each member last answered one of our direct probes. An entry is removed when the gossip
+   * protocol forgets its member, which limits the size.
    */
   private readonly heard = new Map<string, number>()
   /**
@@ -103,8 +106,8 @@ export class FailureTracker implements Disposable {
   }
 
   /**
-   * The names of the failed members that have a replica of the store. They lack all writes since
-   * their failure.
+   * The names of the failed members that are known to have a replica of the store. They lack all
+   * writes since their failure.
    */
   get replicas(): readonly string[] {
     return [...this.failures].flatMap(([name, { keepsMap }]) => (keepsMap ? [name] : []))

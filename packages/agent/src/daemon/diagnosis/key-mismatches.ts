@@ -21,7 +21,7 @@ interface Mismatch extends Omit<Report['strangers'][number], 'sinceMs'> {
 
 /** Tracks the hosts that send to this member with a different gossip key or label. */
 export class KeyMismatches {
-  /** The mismatches, by kind and host. Bound: `maxMismatches`. */
+  /** The mismatches, by kind and host. At most `maxMismatches` are kept. */
   private readonly known = new Map<string, Mismatch>()
 
   constructor(list: Pick<AgentMemberlist, 'on'>) {

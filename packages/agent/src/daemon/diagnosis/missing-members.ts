@@ -15,8 +15,8 @@ export interface MissingMember {
   readonly of: number
   readonly reach: Reachability
   /**
-   * True if the member is only suspected: no majority has declared it failed. Members that never
-   * knew it do not count.
+   * True if the member is only suspected, which means that no majority considers it failed. The
+   * majority is counted among the reporting members that know this member.
    */
   readonly isSuspect: boolean
 }

@@ -11,12 +11,15 @@ interface Conflict extends Target {
   readonly lastAt: number
 }
 
-/** Tracks processes that use the name of another member, for as long as the conflict lasts. */
+/**
+ * Tracks processes that use the name of another member. A conflict is dropped when it ends, or
+ * `warningLastsMs` after its last `conflict` event.
+ */
 export class NameConflicts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'on'>
   private readonly portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose>
   private readonly now: () => number
-  /** The conflicts, by member name. Bound: `maxConflicts`. */
+  /** The conflicts, by member name. At most `maxConflicts` are kept. */
   private readonly known = new Map<string, Conflict>()
 
   constructor(

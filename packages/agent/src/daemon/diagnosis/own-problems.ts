@@ -85,8 +85,9 @@ export class OwnProblems implements Disposable {
       (each) => each.host === host && (each.port === port || each.speaks?.links?.port === port),
     )
     if (member !== undefined) {
-      // Skip the warnings that `report` covers from the current state: that our own address is
-      // unreachable, or that the connection to a member is down.
+      // Skip warnings about our own address or about a lost connection to a member, because
+      // `report` checks both directly. Also skip warnings about the temporary agent of a CLI
+      // command.
       const isCovered = code === 'links-blocked' && this.blockedPorts.isLinkLost(member.name)
       if (member.local || isCovered || isVisitor(member.name)) return
       if (code === 'exchange-failed') this.blockedPorts.exchangeFailed(member)

@@ -42,7 +42,10 @@ const keepAliveMs = 5_000
  */
 export class PortProbe implements Disposable {
   private readonly handshake: Handshake
-  /** The latest result for each target. Bound: the targets of the latest probe. */
+  /**
+   * The latest result for each target. `probe` removes the entries that are not among its targets,
+   * which limits the size.
+   */
   private readonly known = new Map<string, ProbeResult>()
   private readonly kept = new Map<string, Socket>()
   private readonly trying = new Map<string, Promise<void>>()

@@ -14,8 +14,8 @@ const unreported: ReadonlySet<string> = new Set<Code>([
   ...(['label-mismatch', 'label-missing', 'label-unexpected'] as const),
   ...(['name-conflict', 'name-taken', 'udp-blocked'] as const),
   ...(['kv-clock', 'kv-storage', 'kv-wire', 'data-copy'] as const),
-  // These warnings are about a one-off incident, or about another program, and do not affect the
-  // agent.
+  // These warnings are about a one-off incident, or about another program. They do not indicate a
+  // lasting fault in this agent.
   ...(['stalled', 'unknown-type', 'metadata-record'] as const),
 ])
 /**
@@ -38,7 +38,7 @@ export interface Warning {
  * persists, so a warning expires `warningLastsMs` after it was last seen.
  */
 export class RecentWarnings {
-  /** The warnings, by code and member. Bound: `MAX_WARNINGS`. */
+  /** The warnings, by code and member. At most `MAX_WARNINGS` are kept. */
   private readonly known = new Map<string, Warning & { since: number; lastAt: number }>()
 
   add(warning: Warning): void {

@@ -138,7 +138,8 @@ export const reportSchema = z.object({
         kind: z.enum(['key', 'label']),
         host: z.string().max(256),
         /**
-         * The source ports that were seen: the host's gossip port, and the ports of its streams.
+         * The source ports that this host has used: its gossip port for packets, and random ports
+         * for TCP connections.
          */
         ports: z.array(z.number()).max(16),
         text: z.string().max(1_024),

@@ -126,10 +126,10 @@ export class Reporter implements Disposable {
       copyOf: this.parts.copyOf?.(),
       namesakes: this.nameConflicts.report(),
       strangers: this.keyMismatches.report(({ host, lastAt, ports }) => {
-        // A key or label warning is dropped once its sender answers a probe, so return when it last
-        // did. The sender's port may not identify the member, because TCP source ports are random.
-        // We therefore also accept any member on that host that has joined or changed state since
-        // the warning.
+        // Return when the sender of the wrong key or label last answered a probe. An answer after
+        // the warning shows that the mismatch is fixed. TCP source ports are random, so the port
+        // may not identify the sender. Any member on that host therefore counts too, if it has
+        // joined or changed state since the warning.
         const there = others.filter(
           (other) => other.host === host && (ports.includes(other.port) || other.since > lastAt),
         )

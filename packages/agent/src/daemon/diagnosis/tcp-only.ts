@@ -3,9 +3,9 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
 /**
- * How long a `udp-blocked` warning stays valid in a large cluster, per member. The warning recurs
- * only when we probe that member again. We probe about one member a second, so this allows for two
- * full rounds.
+ * In a large cluster, a `udp-blocked` warning stays valid for this time multiplied by the number of
+ * members. The warning recurs only when we probe the same member again. We probe about one member a
+ * second, so this covers two rounds through all members.
  */
 const perMemberMs = 2_000
 const maxReported = 64

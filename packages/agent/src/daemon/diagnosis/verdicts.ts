@@ -18,7 +18,7 @@ export function findingsOf(snapshot: Snapshot): Findings {
   const known = verdictsOf(snapshot)
   const { verdicts, notices } = problemVerdicts(snapshot, known)
   // A member that advertises a wrong address also appears to be cut off. The wrong address is the
-  // cause, so show it first.
+  // cause, so list that verdict before all others.
   const causes = verdicts.filter(({ subject }) => subject === 'address-unreachable')
   return { verdicts: [...new Set([...causes, ...known, ...verdicts])], notices }
 }

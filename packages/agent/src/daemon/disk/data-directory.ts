@@ -42,7 +42,7 @@ export class DataDirectory {
   readonly membersPath: string
   /**
    * If this directory was copied from another agent, the name and address of that agent. It is
-   * saved in `members.json`.
+   * saved in `members.json`, and cleared once this agent has a peer.
    */
   copyOf: string | undefined
   private readonly lockPath: string
@@ -55,7 +55,7 @@ export class DataDirectory {
 
   /**
    * Creates and locks the directory. If another agent is using it, even from another container,
-   * this throws without changing anything.
+   * this throws and leaves that agent's data untouched.
    */
   static async open(path: string): Promise<DataDirectory> {
     try {
@@ -153,8 +153,8 @@ export class DataDirectory {
   }
 
   /**
-   * Returns whether this agent was the last member of its cluster, and had all keys when the last
-   * other member left or failed.
+   * Returns whether this agent was the only remaining member and had all keys, as of the last time
+   * that it saved the members.
    */
   wasLast(): boolean {
     return this.read()?.wasLast === true
@@ -270,7 +270,8 @@ function joinText({ name, host, port }: Member): string {
 }
 
 /**
- * Returns whether the process is still running, and its id has not been reused.
+ * Returns whether the process is still running. If its start time is known, a different process
+ * that has reused the id does not count.
  * @param start the process's start time from `startOf`, or 0 if it is unknown
  */
 function isRunning(pid: number, start = 0): boolean {
