@@ -22,8 +22,9 @@ export interface Entry {
    */
   readonly origin: string
   /**
-   * When the value was written, by the writer's clock, in milliseconds since the epoch. In the Go
-   * example's store, it is when this member got the value.
+   * When the value was written, in milliseconds since the epoch. The time comes from the writer's
+   * clock, but the store may adjust it, for example if that clock disagrees with the other
+   * members'. In the Go example's store, it is when this member got the value.
    */
   readonly modifiedAt: number
   /**
@@ -137,8 +138,9 @@ export type Change =
       readonly type: 'delete' | 'expire'
       readonly key: string
       /**
-       * The version of the delete, or of the write that expired. The store can also remove a value
-       * by undoing or dropping its write. This is then the version of the removed value.
+       * The version of the delete, or of the write that expired. Sometimes the store removes a
+       * value by itself, for example because the disk refused the write. This field then has the
+       * version of the removed value.
        */
       readonly version: string
       readonly origin: string
@@ -216,7 +218,8 @@ export const refusalReasons = [
   /** The store is full. The native store fetches the entry again when it has room. */
   'full',
   /**
-   * Too much data is waiting to be stored or sent. The native store fetches the entry again later.
+   * The store is overloaded: too much data is waiting to be stored or sent. The native store
+   * fetches a refused entry again later.
    */
   'overload',
   /**
@@ -253,7 +256,7 @@ export interface KvStats extends DeprecatedStats {
   readonly replicated: number
   /**
    * Entries from other members that were ignored, because this member already had the same or a
-   * newer version.
+   * newer version. Tombstones that were too old to keep count as well.
    */
   readonly superseded: number
   /** Refused entries and messages of other members, by reason. */
@@ -276,7 +279,8 @@ export interface KvStats extends DeprecatedStats {
   /** The number of times that this member compared its entries with another member's. */
   readonly comparisons: number
   /**
-   * Comparisons that failed, for example because no answer came in time or the member restarted.
+   * How often this member failed to compare its entries with another member's, for example because
+   * that member did not answer in time or restarted.
    */
   readonly comparisonsFailed: number
   /** Keys that this member dropped because the other members had deleted them long ago. */
@@ -287,8 +291,8 @@ export interface KvStats extends DeprecatedStats {
    */
   readonly rewritten: number
   /**
-   * Writes that the Go example's store could not deliver over TCP, counted once for each member
-   * that missed them.
+   * Writes that the Go example's store may have failed to deliver over TCP. A write counts once for
+   * each member that may have missed it.
    */
   readonly missed: number
   /**
@@ -300,8 +304,8 @@ export interface KvStats extends DeprecatedStats {
   readonly messagesReceived: number
   readonly bytesReceived: number
   /**
-   * Gauge: the number of processes for which this member records which writes it has received. Each
-   * restart of a member counts as a new process.
+   * Gauge: the number of writing processes that this member keeps track of, to know which of their
+   * writes it has received. Each restart of a member counts as a new process.
    */
   readonly origins: number
   /**
@@ -326,12 +330,12 @@ export interface KvEventMap {
    */
   change: Exclude<Change, { readonly type: 'reset' }>
   /**
-   * This member dropped these entries, because `member` reports that they were deleted long ago and
-   * that their tombstones are gone. A tombstone lasts for `tombstoneLifeMs`, or less in a full
-   * store.
+   * This member has dropped `entries`, because a comparison with `member` showed that they were
+   * deleted long ago and that their tombstones are gone. A tombstone lasts for `tombstoneLifeMs`,
+   * or less in a full store.
    *
-   * The listener runs before the drop is stored, so it can keep a copy. If it throws, the error
-   * becomes an uncaught exception. That does not happen with other events.
+   * The listener runs before the drop is stored, so it can keep a copy. Unlike with other events,
+   * an error that the listener throws synchronously becomes an uncaught exception.
    */
   dropped: { readonly member: string; readonly entries: readonly Entry[] }
   /** The store became full, or has room again. */
@@ -351,7 +355,8 @@ export type StoreLinks = Pick<MemberLinks, 'answer' | 'ask'>
  * `close` and text values. Implement this smaller type if you need a stand-in for tests.
  *
  * When its member leaves or the store is closed, a store first sends its writes to the other
- * members. If that does not finish in time, it emits the warning `unsent`.
+ * members. If the writes do not arrive in time, it emits the warning `unsent`. A native store only
+ * needs to reach one remaining member, which passes the writes on.
  */
 export interface KeyValueStore extends AsyncDisposable {
   readonly wire: 'native' | 'go-example'
@@ -370,8 +375,8 @@ export interface KeyValueStore extends AsyncDisposable {
 
   /**
    * Starts to replicate. Call it once, right after `Memberlist.create`. The native store uses the
-   * links that you pass, or opens its own. Its own links use the first free port from the gossip
-   * port + 1000 upwards, or any free port.
+   * links that you pass, or opens its own. For its own links, it tries 100 ports, starting at the
+   * gossip port + 1000, and then any free port.
    * @throws KvError ERR_KV_OPTION, ERR_KV_CLOSED; MemberlistError, for example when the port cannot
    * be opened
    */

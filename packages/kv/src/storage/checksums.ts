@@ -54,16 +54,16 @@ export class Checksums {
     this.bytes -= wordAt(bucket, at + 6)
     bucket.copyWithin(at, next, end)
     this.ends[index] -= next - at
-    // Shrink a bucket that is mostly empty. Its new size still includes the removed key, since an
-    // overwrite adds that key again at once.
+    // Shrink a bucket that is mostly empty. Leave room for the removed key, because an overwrite
+    // adds that key again at once.
     if (4 * end < bucket.length) this.resize(index, end)
     return checksum
   }
 
   /**
-   * Returns copies of about `count` keys. The sample is random, because a seeded hash spreads the
-   * keys over the buckets. A key's chance is proportional to the size of its record, and a key may
-   * occur more than once.
+   * Returns copies of about `count` randomly chosen keys. A key's chance is proportional to the
+   * size of its record, and a key may occur more than once. It picks keys at even intervals, which
+   * is random enough because the hash has a random seed.
    */
   sample(count: number): Buffer[] {
     const keys: Buffer[] = []

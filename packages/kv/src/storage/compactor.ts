@@ -16,9 +16,12 @@ const RANGE_BYTES = 16 * MIB
  */
 const MAX_RANGES = 16
 /**
- * A compaction starts before the files and its own copies reach this multiple of the store's size
- * limit. Operators allow twice the limit, and the rest is needed for writes that arrive meanwhile.
- * A lower value would pause the writers of stores that LevelDB keeps small enough by itself.
+ * Limits the peak disk usage, as a multiple of the store's size limit. A compaction may start early
+ * once the files plus the room to compact them exceed this multiple.
+ *
+ * Operators are told to provide twice the size limit. The margin is for writes that arrive during
+ * the compaction. A lower value would pause writers even where LevelDB keeps the files small enough
+ * by itself.
  */
 const LIMIT_FACTOR = 1.65
 
@@ -28,11 +31,10 @@ const LIMIT_FACTOR = 1.65
  * A record that was overwritten or deleted is dead, but stays in its table until LevelDB compacts
  * that table. LevelDB chooses tables by the sizes of its levels, and may never return to a range of
  * keys that is no longer written. So this class measures the files as writes come in, and compacts
- * the whole database when they are twice as large as the current records.
+ * the whole database when they are about twice as large as the current records.
  *
- * It compacts earlier if the disk is nearly full. It also does so once the files have outgrown the
- * store's size limit, because the manual tells operators that twice that limit is enough disk
- * space.
+ * It compacts earlier if the disk is nearly full, or if the files are well above the store's size
+ * limit. The manual promises operators that twice that limit is enough disk space.
  */
 export class Compactor {
   /**
@@ -118,8 +120,9 @@ export class Compactor {
   private async compact(recordBytes: number, maxBytes: number): Promise<void> {
     const { database, ledger } = this
     this.compactedAtDeadBytes = ledger.deadBytes
-    // Writes continue during the compaction, and may double the size of the files. If the files are
-    // near the store's size limit or above it, writes may add only an eighth of that limit.
+    // Writes continue during the compaction, so limit how much they add. They may double the size
+    // of the files, but only up to the store's size limit. Near or above that limit, they may still
+    // add an eighth of it. The allowance is never less than `LOG_BYTES`.
     const spareBytes = Math.min(recordBytes, maxBytes - recordBytes)
     this.allowanceBytes = Math.max(spareBytes, Math.min(recordBytes, maxBytes) / 8, LOG_BYTES)
     try {

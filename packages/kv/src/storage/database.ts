@@ -86,8 +86,8 @@ export async function openDatabase(
  * Whether the database opens without these tables, which proves that it does not use them. The
  * trial runs on a directory of hard links, to leave the real database alone.
  *
- * No other process may have the database open. The trial could otherwise overwrite a table that is
- * still being written, because both links lead to the same file.
+ * No other process may have the database open. The trial could otherwise write through a hard link,
+ * and overwrite a table that the other process is still writing.
  */
 async function opensWithout(path: string, tables: readonly string[]): Promise<boolean> {
   const links = `${snapshotPath(path)}-trial`

@@ -56,8 +56,8 @@ export class DiskStorage implements Storage {
   /** The size of the current records at the time when the disk began to refuse writes. */
   private liveBytes: number
   /**
-   * Freeing space on a full disk (`reclaim`) reads the whole store, so it is tried only once until
-   * the database opens again.
+   * Whether we have tried to free space on the full disk (`reclaim`). An attempt reads the whole
+   * store, so we do not repeat it until the database has opened successfully.
    */
   private hasTriedReclaiming = false
   /** The batches that are not being written yet. The store limits how many there can be. */

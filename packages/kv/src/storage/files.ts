@@ -40,8 +40,9 @@ export class Files implements AsyncDisposable {
   }
 
   /**
-   * Opens the database, and reads and checks all its records.
-   * @throws KvError, or LevelDB's own error if the files are damaged
+   * Opens the database, and reads and checks all its records. Damage that this check finds is
+   * reported in `fault`.
+   * @throws KvError, or another error if the files are too damaged to open
    */
   static async open(path: string, entries?: CheckedEntries): Promise<Files> {
     const database = await openDatabase(path)

@@ -7,9 +7,11 @@ import { linkAll, removeAll } from './snapshot.ts'
 import { repairTables } from './table-repair.ts'
 
 /**
- * Builds a new database from the entries that can still be read in the damaged files, and leaves
- * those files unchanged. Meta records are not copied: they list writes that may be lost, and the
- * replica would conclude that those keys were deleted.
+ * Replaces the database at `path` with a new one, built from the entries that are still readable in
+ * the directory `damaged`. That directory is left unchanged.
+ *
+ * Meta records are not copied, because they list the writes that the replica has received. If such
+ * a write were lost, the replica would conclude that its key had been deleted.
  */
 export async function rebuild(path: string, damaged: string, sequence: number): Promise<void> {
   const salvaged = `${path}.salvaged`
@@ -43,8 +45,8 @@ function openAsItIs(path: string): Promise<Database> {
 }
 
 /**
- * LevelDB's own repair recovers the records in its tables and logs, even if its other files are
- * broken.
+ * Runs LevelDB's own repair, and then opens the database. The repair recovers the records in the
+ * tables and logs, even if the other files are broken.
  */
 async function repairAndOpen(path: string): Promise<Database> {
   const Level = await loadLevel()

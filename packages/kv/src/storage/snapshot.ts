@@ -37,8 +37,8 @@ export async function removeAll(path: string): Promise<void> {
 }
 
 /**
- * Creates the directory `to`, with a hard link to every file in `from`. It stays empty if `from`
- * does not exist.
+ * Creates the directory `to`, with a hard link to every file in `from` except `LOCK`. A file that
+ * cannot be linked is copied. The directory stays empty if `from` does not exist.
  */
 export async function linkAll(from: string, to: string): Promise<void> {
   makeDirectory(to)

@@ -26,9 +26,9 @@ export interface Storage extends AsyncDisposable {
   readMeta(name: string): Uint8Array | undefined
 
   /**
-   * Yields every entry once, in the byte order of the keys. The entries come in parts of up to
-   * about a megabyte, so that a large store does not block the event loop. Read them before the
-   * first write.
+   * Yields every entry once, in the byte order of the keys. The entries come in parts of about a
+   * megabyte, so that a large store does not block the event loop. A large entry makes its part
+   * larger. Read all parts before the first write.
    */
   load(): AsyncIterable<readonly StoredEntry[]>
 

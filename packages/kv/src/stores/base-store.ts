@@ -32,8 +32,8 @@ export interface EntryPage {
 /**
  * Deletes a key that this member does not have, in case a write of that key is still in transit.
  * Each such delete leaves a tombstone, so many of them could fill the store. The native store
- * therefore limits their space, and ignores further calls with a warning. In the Go example's
- * store, the call does nothing.
+ * therefore limits the space for these tombstones. While that space is used up, it skips the delete
+ * and emits a warning. In the Go example's store, the call does nothing.
  */
 export async function deleteAbsent(
   store: KeyValueStore,
