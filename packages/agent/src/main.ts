@@ -28,8 +28,9 @@ function listenToSignals(): void {
   }
   process.on('SIGINT', onSignal)
   process.on('SIGTERM', onSignal)
-  // SIGHUP means that the terminal was closed. Handle it only if stdin is a terminal, because a
-  // handler would defeat `nohup`, which sets the signal to be ignored.
+  // Stop gracefully when the terminal is closed, which sends SIGHUP. If stdin is not a terminal,
+  // SIGHUP keeps its default action and kills the process. That is true even under `nohup`, because
+  // Node resets ignored signals at startup.
   if (process.stdin.isTTY) process.on('SIGHUP', () => onSignal('SIGTERM'))
   // The IPC channel closes when the parent exits, so an agent started by `hearsay cluster` always
   // stops with that command.

@@ -62,8 +62,8 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
       agent.readiness.isAboutToLeave = true
       await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
     }
-    // If a client called `POST /v1/leave` during the delay, wait for that leave to finish instead
-    // of starting another.
+    // A client may have called `POST /v1/leave` during the shutdown delay. In that case, wait for
+    // its leave to finish instead of starting another.
     await (agent.isLeaving ? aborted(asked.signal) : agent.leave(leaveTimeoutMs, false))
   }).finally(stopWriting)
 }
@@ -74,8 +74,9 @@ export async function joinFirst(
   { coordinator, joinTimeout: timeoutMs, requireJoin }: StartOptions['configuration'],
 ): Promise<void> {
   const giveUp = (text: string, hint: string): CommandFailure => {
-    // Become unready before we exit. The HTTP server still answers while it closes, and a single
-    // 200 from `/readyz` would let a rolling restart go on to the next agent.
+    // The join has failed and the agent will exit, so make it unready first. The HTTP server still
+    // answers while it closes. A single 200 from `/readyz` would let a rolling restart go on to the
+    // next agent.
     agent.readiness.isAboutToLeave = true
     return new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, hint)
   }

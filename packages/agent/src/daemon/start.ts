@@ -21,9 +21,9 @@ import { place } from './network/ports.ts'
 
 const defaultHttpPort = 4_001
 /**
- * How long a starting agent waits for other members to contact it, in case it is a restarted seed.
- * For the first minute after a seed has gone down, a running cluster tries to reconnect to it twice
- * a second.
+ * How long a starting agent waits for other members to contact it. The agent may be a restarted
+ * seed, a member whose address the others use to join. They retry that address twice a second
+ * during the first minute after the seed has gone down.
  */
 const seedGraceMs = 900
 
@@ -32,8 +32,8 @@ export interface StartOptions
   readonly configuration: AgentConfiguration
   readonly report: Pick<ConfigJson, 'values' | 'settings'>
   /**
-   * Aborts the startup between two steps. The agent does not announce that it leaves, because it
-   * has not begun to join yet.
+   * Cancels the startup. The step in progress finishes first. The agent does not announce that it
+   * leaves, because it has not begun to join yet.
    */
   readonly interrupted: AbortSignal
 }
@@ -59,8 +59,8 @@ export async function withAgent(
     // a large store can take longer than a liveness probe allows.
     const early = data && (await openHttp(starting, configuration, log))
     closes.push(() => early?.[Symbol.asyncDispose]())
-    // Open the store before the keyring, which may write its file when it is opened. The store
-    // rejects a directory from a newer release, and such a directory must stay untouched.
+    // Open the store first, because it rejects a data directory from a newer release. Opening the
+    // keyring may write a file, and we must not write that file into such a directory.
     const store = await openStore(configuration, data, (share) => {
       starting.loaded = share
     })
@@ -110,8 +110,9 @@ export async function withAgent(
     if (store.stats().keys === 0 && !configuration.requireJoin) {
       agent.readiness.joinRefusal.begin([...configuration.join, ...listed], seedGraceMs)
     }
-    // Register the join addresses as seeds, so that we reconnect when a process at one of them
-    // restarts. A join with retries does this by itself, but `--require-join` turns retries off.
+    // Make memberlist remember the join addresses, so that it reconnects when a process at one of
+    // them restarts. A join with retries does this by itself, but `--require-join` turns retries
+    // off.
     if (configuration.requireJoin && toJoin.length > 0) {
       list.internal.resolve(toJoin).then(
         (found) => list.internal.addSeeds(found, Number.POSITIVE_INFINITY),

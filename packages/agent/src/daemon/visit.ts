@@ -46,8 +46,8 @@ export interface Visitor {
   readonly http: string
   readonly token: string
   /**
-   * Opens connections to all members. Resolves when each has answered or `waitMs` has passed, which
-   * is two seconds by default.
+   * Opens connections to the members that accept requests, except for other temporary agents.
+   * Resolves when each has answered or `waitMs` has passed, which is two seconds by default.
    */
   connected(waitMs?: number): Promise<unknown>
 }
@@ -139,8 +139,8 @@ export async function visit<Result>(
 }
 
 /**
- * Creates the visitor's member with a name and port of its own. The name and ports in the
- * environment belong to the application's process.
+ * Creates the temporary agent's gossip member, with a name and port of its own. The name and ports
+ * in the environment belong to the application's process.
  */
 async function openMember(settings: ClusterSettings): Promise<Memberlist> {
   const { advertise, app, hosts, keys } = settings
@@ -195,8 +195,8 @@ async function join(
   )
   closes.push(() => Promise.allSettled(sources.map(async (source) => await source.withdraw?.())))
   const problems = await Promise.race([met, Promise.all(rounds)])
-  // We were woken by the first member in a join reply, but the reply lists more members. Wait until
-  // all of it has been merged.
+  // `met` resolves at the first member in a join reply, but the reply may list more members. Wait
+  // until the whole reply has been merged.
   await new Promise((resolve) => setImmediate(resolve))
   if (list.members.length > 1) return true
   const why = (problems ?? []).flat().slice(0, 2)
@@ -210,9 +210,9 @@ async function lookUp(
   appPort: number | undefined,
   signal: AbortSignal,
 ): Promise<string[]> {
-  // Discovery sources use `port` in two ways. A registry publishes it as our own port, and we
-  // recognize a registry by its `withdraw` method. Other sources use it as the port of the
-  // processes that they find.
+  // The meaning of `port` depends on the discovery source. A source with a `withdraw` method
+  // publishes our address, so it needs our own port. Any other source needs the port of the
+  // processes that it finds.
   const port = source.withdraw === undefined ? (appPort ?? DEFAULT_PORT) : ownPort
   const addresses = await source.lookup({ name, host, port, signal })
   await source.withdraw?.()
@@ -224,9 +224,8 @@ async function lookUp(
 }
 
 /**
- * Joins up to `maxGreeted` members directly, so that they know this temporary agent at once. A
- * member accepts connections for requests only from members that it knows, and gossip would take a
- * moment to announce us.
+ * Joins up to `maxGreeted` members directly, so that they learn of this temporary agent at once.
+ * Gossip would take a moment, and members refuse our requests until they know us.
  * @returns the addresses of the members that were contacted
  */
 function greet(list: Memberlist): string[] {

@@ -42,8 +42,8 @@ export class CoordinatorSearch {
   }
 
   /**
-   * Returns the addresses that the coordinator lists and that belong to no known member. The result
-   * is empty while the coordinator is unreachable.
+   * Returns the addresses that the coordinator lists, except for those of current members. The
+   * result is empty while the coordinator is unreachable.
    */
   async newAddresses(list: Memberlist): Promise<string[]> {
     const { signal } = this.closing

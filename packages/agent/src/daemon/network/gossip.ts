@@ -15,7 +15,7 @@ import { place } from './ports.ts'
 export const defaultGossipPort = 7_946
 
 /**
- * Starts the agent's memberlist member, with Serf on top if it is configured.
+ * Starts the agent's gossip member, with Serf on top if it is configured.
  * @param instead a transport to use instead of the configured one
  */
 export async function openGossip(
