@@ -31,8 +31,8 @@ export interface Board {
 /** In a cluster of up to this many members, each member gets its own row in the chart. */
 const maxRows = 12
 /**
- * In a cluster of up to this many members, each member gets a thin line within its group's row. In
- * a larger cluster, a row only summarizes its group.
+ * The maximum cluster size at which a group's row draws a thin line for each of its members. In a
+ * larger cluster, the row only summarizes the group.
  */
 const maxLines = 240
 const maxPlaces = 8
@@ -54,7 +54,7 @@ type Members = ReadonlyMap<string, Member>
 /**
  * Builds the rows and columns of the member state chart. They are sorted by group and name, not by
  * state, so that members do not move around. The exception is a cluster of more than `maxLines`
- * members, where unreachable members move to rows of their own at the top.
+ * members. There, up to `maxTroubles` rows at the top show unreachable members.
  */
 export function boardOf(view: View, members: Members, countText: (count: number) => string): Board {
   const place = new Map(view.members.map((name) => [name, placeOf(name, members.get(name))]))
@@ -80,8 +80,9 @@ export function boardOf(view: View, members: Members, countText: (count: number)
   }
   const columns = grouped(names)
   if (names.length <= maxLines) return { rows: columns, columns, hasLines: true }
-  // In a cluster this large, each row summarizes a whole group, which would hide the failure of a
-  // single member. Unreachable members therefore get their own rows.
+  // With more than `maxLines` members, a row summarizes a whole group, which would hide the failure
+  // of a single member. So move unreachable members to separate rows: one row for each diagnosed
+  // fault, up to `maxTroubles`.
   const found = view.verdicts.filter(
     ({ code, members: its }) => troubles.includes(code) && its.length > 0,
   )

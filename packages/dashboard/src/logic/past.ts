@@ -12,8 +12,8 @@ import type { Changes, View } from '../api/types.ts'
 export type ObservedState = 'alive' | 'suspect' | 'failed' | 'left' | 'never' | 'unknown'
 
 /**
- * A period in which a member's state stayed the same. The state is combined from the views of the
- * members that currently report to the agent.
+ * A period in which a member's state stayed the same. The state combines what the other members
+ * have reported about that member.
  */
 export interface Band {
   readonly kind: 'heard' | 'doubted' | 'lost' | 'absent'
@@ -54,7 +54,7 @@ export class Past {
   private readonly known = new Map<string, readonly Band[]>()
 
   /**
-   * @param now when the view was made, by the agent's clock
+   * @param now when `view` was fetched, by the agent's clock
    * @param onlyObserver the member whose observations to use. If it is undefined, the observations
    * of all reporting members are combined
    */
@@ -156,8 +156,8 @@ export class Past {
       const now = this.view.sees[observer]?.[member]
       return now === undefined ? [] : [this.now - now.sinceMs]
     })
-    // If no observer keeps a history, we know the member's state only from the time when the agent
-    // started.
+    // If none of these observers keeps a history, begin the timeline at the start of the agent that
+    // serves this page. We know nothing about earlier times.
     const first = observers.some((observer) => this.remembers(observer)) ? 0 : this.startedAt
     const moments = [...new Set([first, ...times, ...begun])]
       .filter((at) => at >= first)
@@ -177,9 +177,10 @@ export class Past {
 }
 
 /**
- * Combines the observers' views of one member into the state that the chart shows. `lost` needs a
- * majority of the observers that know the member. A minority, or a mere suspicion, gives only
- * `doubted`. Without any data, the member is shown as healthy (`heard`).
+ * Combines the observers' views of one member into the state that the chart shows. The member is
+ * `absent` if any observer saw it leave. It is `lost` if most of the observers that know it see it
+ * as failed. Any other failure or suspicion gives `doubted`. Without any data, the member is shown
+ * as healthy (`heard`).
  */
 function kindOf(seen: readonly ObservedState[]): Band['kind'] {
   const knowing = seen.filter((each) => each !== 'never' && each !== 'unknown')

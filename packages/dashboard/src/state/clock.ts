@@ -23,8 +23,8 @@ export const nowSeconds = ticking(1_000)
 export const nowTenths = ticking(100)
 
 /**
- * How many milliseconds the agent's clock is ahead of ours, or 0 if the difference is too small to
- * measure. Updated whenever we read the full member list.
+ * How many milliseconds the agent's clock is ahead of this browser's clock. A difference of up to
+ * 1.5 s counts as 0. Updated whenever we read the full member list.
  */
 export const clockAhead = signal(0)
 

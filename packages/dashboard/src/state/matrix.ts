@@ -11,8 +11,8 @@ import { client } from './session.ts'
  */
 export const matrix = signal<View | undefined>(undefined)
 /**
- * The agent's minor findings (notices), which may be intended or temporary. They are shown after
- * its serious findings (verdicts).
+ * The agent's minor findings (notices), about conditions that may be intentional or temporary. The
+ * page shows them after the serious findings (verdicts).
  */
 export const notices = computed(() => matrix.value?.notices ?? [])
 /** When `matrix` was read, by the agent's clock. */

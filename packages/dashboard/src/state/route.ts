@@ -46,7 +46,8 @@ export function go(to: View, toDetail?: string): void {
 }
 
 /**
- * Opens an item without adding a browser history entry, so that the Back button leaves the view.
+ * Opens an item in the current view without adding a browser history entry. The Back button then
+ * returns to the previous view, instead of stepping through the opened items.
  */
 export function look(toDetail: string | undefined): void {
   const { view } = route.value

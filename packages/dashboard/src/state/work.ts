@@ -3,8 +3,8 @@ import type { Overview } from '../api/types.ts'
 import { client } from './session.ts'
 
 /**
- * The maximum number of rows in each list of the Work view. The search runs in the application's
- * processes, so it also finds rows beyond this limit.
+ * The maximum number of rows in each list of the Work view. The application's processes apply the
+ * user's search before this limit, so a search can find any row.
  */
 export const workRows = 100
 

@@ -9,8 +9,8 @@ import { client } from '../../state/session.ts'
 
 /**
  * The HTTP timeout for joining, leaving and setting the metadata. It is longer than the agent's own
- * timeout for joining and for setting the metadata. Leaving can take longer than this, because the
- * agent first hands over its keys.
+ * timeout for joining and for setting the metadata. A request to leave can time out while the agent
+ * is still handing over its keys.
  */
 const timeoutMs = 15_000
 

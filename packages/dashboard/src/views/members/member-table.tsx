@@ -26,8 +26,8 @@ const cells: Readonly<Record<MemberColumn, TableColumn<Member>['cell']>> = {
   address: ({ host, port }) => formatAddress(host, port),
   roundTrip: ({ roundTripMs, local }) =>
     local || roundTripMs == null ? <Nothing /> : formatMs(roundTripMs),
-  // For a suspect member, show the time left to answer, which matters more than how long it has
-  // been suspect.
+  // For a suspect member, show the time left until it is declared failed. That matters more than
+  // how long it has been suspect.
   since: ({ since, suspicion }) =>
     suspicion === undefined ? <Age since={since} /> : <Countdown suspicion={suspicion} />,
   meta: ({ meta, suspicion }) => (

@@ -15,8 +15,8 @@ export function silentCount(): number {
 }
 
 /**
- * Returns the page's title for a healthy cluster. If the agent no longer answers, the title is in
- * the past tense.
+ * Returns the page's title for a healthy cluster. If the agent has peers and no longer answers, the
+ * title is in the past tense.
  */
 export function calmTitle(): string {
   const count = matrix.value?.members.length ?? allMembers.value.length

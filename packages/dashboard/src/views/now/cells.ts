@@ -16,8 +16,8 @@ export interface CellContent {
 }
 
 /**
- * The maximum number of a group's members to check for one cell. A sample of this size is enough to
- * show a problem.
+ * The maximum number of a group's members to check for one cell. It limits the work for large
+ * groups, at the risk of missing a problem among the unchecked members.
  */
 const maxLooked = 60
 
@@ -56,11 +56,11 @@ export function cellOf(row: BoardRow, column: BoardRow, isLost: boolean): CellCo
 }
 
 /**
- * Returns a function that counts the `members` in a given state. A member counts if at least one
- * observer (`witnesses`) sees it in that state.
+ * Returns a function that counts the `members` in a given state. A member counts if at least one of
+ * the `witnesses` sees it in that state.
  *
- * To save time, members without any recorded change or reported problem count as alive. Of the
- * others, only the first `maxLooked` are checked.
+ * To save time, only members with a recorded change or a reported problem are checked, and at most
+ * `maxLooked` of them. Members with neither count as alive.
  */
 function counter(witnesses: readonly string[], members: readonly string[]) {
   const { value: known } = past

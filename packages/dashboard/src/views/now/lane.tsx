@@ -34,8 +34,7 @@ function bandsOf(row: BoardRow): Band[] {
 
 /**
  * Returns the timeline of this agent while it is cut off from the cluster. The agent is shown as
- * healthy until the time from which its diagnosis dates the problem, and as unreachable from then
- * on.
+ * healthy until it was cut off, and as unreachable from then on.
  */
 function ownBands(): Band[] {
   const verdict = matrix.value?.verdicts.find(({ code }) => code === 'cut-off')
