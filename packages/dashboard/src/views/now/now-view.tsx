@@ -12,8 +12,8 @@ import { Lines } from './lines.tsx'
 import { Row } from './row.tsx'
 
 /**
- * The dashboard's first view: the current problem, its recommended steps, and the members' recent
- * history.
+ * The dashboard's first view. It shows the current problem, the recommended steps to fix it, and
+ * the members' recent history.
  */
 export function NowView() {
   const { value: view } = matrix
