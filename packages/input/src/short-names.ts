@@ -1,7 +1,8 @@
 const separator = /[-_.:/ ]/
 /**
- * How many characters to keep, counted from the first one in which two names differ. Five is the
- * length of the random suffix in the name of a Kubernetes pod.
+ * When the middle of a name is cut out, we keep at most this many characters from the point where
+ * it differs from the most similar name. Five is the length of the random suffix in a Kubernetes
+ * pod's name.
  */
 const keptAfterDifference = 5
 

@@ -2,8 +2,9 @@ import { MemberlistError } from '@hearsay/memberlist'
 import { encodingOf } from '@hearsay/memberlist/internal'
 
 /**
- * Decodes UTF-8 or UTF-16 text, with or without a byte order mark. Other encodings are rejected,
- * because a wrong guess would silently change names and values.
+ * Decodes UTF-8 or UTF-16 text. Without a byte order mark, UTF-16 is recognized by a zero byte in
+ * the first character. Invalid text is rejected, because guessing another encoding could silently
+ * change names and values.
  */
 export class TextReader {
   private readonly source: string

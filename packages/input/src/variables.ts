@@ -69,8 +69,8 @@ export function cleanJoinAddress(text: string): string | undefined {
   try {
     const { host, kind } = parseJoinAddress(address, 0)
     const isName = host.length <= 254 && /^(?:[\p{L}\p{M}\p{N}_-]{1,63}(?:\.|$))+$/u.test(host)
-    // A host that consists only of digits and dots is a mistyped IPv4 address or a lone port, never
-    // a host name.
+    // A host name needs more than digits and dots. Otherwise a mistyped IPv4 address or a lone port
+    // would pass as a name.
     return kind === 'literal' || (isName && /[^\d.]/.test(host)) ? address : undefined
   } catch {
     return undefined
