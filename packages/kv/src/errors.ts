@@ -1,8 +1,9 @@
 /** All codes that a `KvError` can have. New codes are added only in a minor release. */
 export const kvErrorCodes = [
   /**
-   * An option is out of range or has the wrong type. This code is also used if `attach` is called
-   * twice, or if `ready` is called before `attach`. Nothing changed.
+   * An option is out of range or conflicts with another option, or an option or argument has the
+   * wrong type. This code is also used if `attach` is called twice, or if `ready` is called before
+   * `attach`. Nothing changed.
    */
   'ERR_KV_OPTION',
   /** The key is empty, longer than 512 bytes of UTF-8, or not well-formed. Nothing changed. */

@@ -11,8 +11,8 @@ export const kvLimits = {
    */
   keyBytes: 512,
   /**
-   * The maximum size of a value. A larger value fails with ERR_KV_TOO_LARGE, or counts as
-   * `malformed` if a peer sends it.
+   * The maximum size of a value. A larger value fails with ERR_KV_TOO_LARGE. If a peer sends one,
+   * it counts as `malformed`, or as `full` with the Go example's protocol.
    */
   valueBytes: 16 * MiB,
   /**
@@ -101,9 +101,9 @@ export const kvLimits = {
    */
   origins: 1_024,
   /**
-   * The maximum number of ranges in which a replica records the sequence numbers that it has
-   * received from one writing process. A write that does not fit into these ranges is still
-   * accepted.
+   * A replica records which writes it has received from each writing process, as ranges of sequence
+   * numbers. This is the maximum number of ranges for one process. A write that does not fit into
+   * these ranges is still accepted.
    */
   ranges: 1_024,
   /** The maximum size of a member's name in UTF-8. */

@@ -109,9 +109,9 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     const { peers, state } = this.replica
     const { isCaughtUpWith = true, sum = 0 } = peers.get(member) ?? {}
     this.replica.memberDown(this.instant(), member)
-    // Report the member only if it may have had keys that we lack. Equal checksums rule that out,
-    // even if no comparison has finished. For example, a leaving member may have handed its entries
-    // over to us.
+    // Call `onSourceLost` only if the member may have had keys that we lack. Equal checksums rule
+    // that out, even if no comparison has finished. That can happen when a leaving member has
+    // handed its entries over to us.
     if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
   }
 

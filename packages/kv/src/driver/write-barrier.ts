@@ -12,8 +12,9 @@ const LONGEST_PAUSE_MS = 500
  * writes some keys, and passes the mark to `wait`. A peer that has a later write of the same key
  * counts as reached.
  *
- * A mark is the sequence number of a local write. The barrier remembers only the latest such number
- * for each leaf of the hash tree. So an old mark costs no extra memory.
+ * A mark is the sequence number of a local write. The barrier keeps no log of the writes since a
+ * mark, so an old mark costs no extra memory. It only remembers the number of the latest local
+ * write in each leaf of the hash tree.
  */
 export class WriteBarrier {
   private readonly driver: ReplicaDriver
@@ -167,9 +168,9 @@ class WriteReceipts {
     for (let leaf = 0; leaf < LEAVES; leaf++) {
       const confirmed = confirmedIn[leaf]
       if (lastWriteIn[leaf] <= Math.max(mark, confirmed)) continue
-      // Mark this leaf of the hash tree as confirmed before the peer has answered. That is safe,
-      // because only transfers read `confirmedIn`, and the next one starts after this one has
-      // finished.
+      // Mark this leaf of the hash tree as confirmed before the peer has answered. Only the next
+      // transfer will read this entry. That transfer cannot start while we are still waiting for
+      // the peer's confirmations.
       confirmedIn[leaf] = lastWriteIn[leaf]
       for (const write of state.entries.writesIn(leaf)) {
         const isOurs = write.origin.name === state.self.name

@@ -56,11 +56,12 @@ export async function openGoExampleStore(options: GoExampleStoreOptions = {}): P
 }
 
 /**
- * A store that uses the Go example's own protocol, and guarantees as little as the example does:
- * each write is gossiped once, and a joining member gets the current state. Writes have no
- * timestamps. So the last update to arrive wins, a member that missed an update differs until the
- * key is written again, and a member that was away brings deleted keys back. Versions are
- * meaningful only on this replica.
+ * A store that uses the Go example's own protocol, and guarantees as little as the example does.
+ * Each write is sent to the current members, and a joining member gets the current state. A missed
+ * update is not repaired until the next write of that key or a join.
+ *
+ * Writes have no timestamps. So the last update to arrive wins, and a member that was away brings
+ * deleted keys back. Versions are meaningful only on this replica.
  */
 class GoExampleStore extends BaseStore implements KvStore {
   readonly wire = 'go-example'
@@ -75,7 +76,8 @@ class GoExampleStore extends BaseStore implements KvStore {
   private readonly counters = newCounters()
   private memberlist: Memberlist | undefined
   /**
-   * Whether another member's keys have arrived during a join, and this store accepted all of them.
+   * Whether a join has brought us another member's keys. It is false if the latest join brought
+   * keys that this store refused because it was full or overloaded.
    */
   private hasCopied = false
   private spreader: Spreader | undefined

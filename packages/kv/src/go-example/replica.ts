@@ -36,8 +36,8 @@ export class ExampleReplica implements BatchSource<Batch> {
   waitingBytes = 0
   private readonly storage: Storage | undefined
   /**
-   * The prefix of this process's versions. It is the start time, so a later process's versions sort
-   * later.
+   * The prefix of every entry version that this process assigns. It is the start time, so that the
+   * versions assigned after a restart sort after the older ones.
    */
   private readonly instanceId = Date.now().toString(16).padStart(12, '0')
   private versions = 0
@@ -147,8 +147,8 @@ export class ExampleReplica implements BatchSource<Batch> {
   }
 
   /**
-   * Returns whether the value fits. If it does not, the listeners are notified that the store is
-   * full.
+   * Returns whether the value fits. If it does not, the store becomes full. The listeners are
+   * notified unless it was full already.
    */
   checkRoom(key: string, value: Uint8Array): boolean {
     const hasRoom = this.hasRoom(key, value)

@@ -53,7 +53,8 @@ export class Spreader {
     if (this.peers === 0) return
     if (update.length > this.list.packetBudget || this.streamer.has(key)) {
       // This update goes by stream, but an older value of the key may still be in the gossip queue.
-      // That value could arrive later and overwrite the new one. So replace it by an empty message.
+      // That value could arrive later and overwrite the new one. To cancel it, gossip an empty list
+      // of updates under the same key, which replaces it in the queue.
       if (this.gossiped.delete(key)) this.gossip(key, joinUpdates([]))
       this.streamer.add(key, update, this.others())
       return
@@ -69,7 +70,7 @@ export class Spreader {
   /**
    * Waits until the updates that are queued for the member have been sent. Then it sends all
    * updates that are still being gossiped in one stream, since packets of a burst get lost and
-   * gossip may take minutes. Resolves with whether the member has received everything.
+   * gossip may take minutes. Resolves with whether both steps succeeded.
    */
   async handOver(member: string): Promise<boolean> {
     const isStreamed = await this.streamer.flush(member)

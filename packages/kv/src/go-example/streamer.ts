@@ -57,7 +57,8 @@ export class Streamer {
   }
 
   /**
-   * Resolves once the member's outbox is empty, with whether the member has received every update.
+   * Resolves once the member's outbox is empty. The result is false if an update has failed or was
+   * dropped since the outbox was last empty.
    */
   async flush(member: string): Promise<boolean> {
     return (await this.outboxes.get(member)?.emptied) ?? true

@@ -141,16 +141,16 @@ export class Batches {
   /**
    * Sends the message once all changes so far are stored. Use this for replies and confirmations,
    * which tell a peer which writes we hold. The message is dropped if too many are waiting, or if
-   * the storage refuses the changes.
+   * the storage refuses the changes. If the storage is failing already, a reply is sent at once.
    */
   send(member: string, message: KvMessage, token?: SendToken): void {
     const { core, messages } = this
     const bytes = encodeMessage(message)
     const afterBatch = this.lastTaken + (this.hasUnsaved ? 1 : 0)
-    // A reply normally waits for the storage, because it may list a local write that a disk failure
-    // would undo. While the storage is failing, there are no such writes: we refuse local writes,
-    // and never undo those of other members. A confirmation must still wait, because it promises
-    // that a write is stored.
+    // While the storage is failing, a reply need not wait. It normally waits because it may list a
+    // local write that a disk failure would undo. But those writes have been undone by now, and new
+    // local writes are refused. A confirmation must still wait, because it promises that a write is
+    // stored.
     const mayGoUnstored = this.refusedBytes !== undefined && message.type !== 'confirm'
     if (afterBatch <= this.lastFinished || mayGoUnstored) core.sendEncoded(member, bytes, token)
     else if (messages.length >= kvLimits.waitingMessages) core.dropMessage(token)

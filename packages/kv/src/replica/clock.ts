@@ -12,9 +12,9 @@ import type { Instant } from './effects.ts'
 export class Clock {
   private readonly maxSkewMs: number
   /**
-   * The range in which the median of all members' clocks must lie, whatever our own clock says.
-   * Both ends are offsets from our monotonic clock. We trust our wall clock while it is within
-   * `maxSkewMs` of this range.
+   * The middle of the other members' clocks: the median of all clocks, including ours, always lies
+   * in this range. Both ends are offsets from our monotonic clock. We trust our wall clock while it
+   * is within `maxSkewMs` of this range.
    */
   private lowest = Number.NEGATIVE_INFINITY
   private highest = Number.POSITIVE_INFINITY
@@ -22,7 +22,7 @@ export class Clock {
   private lead: number | undefined
   /**
    * The time that we and the other members last agreed on, as an offset from our monotonic clock.
-   * `stampTime` falls back on it if our wall clock is set back.
+   * In a cluster of two members, `stampTime` uses it if our wall clock is set back.
    */
   private agreedLead = Number.NEGATIVE_INFINITY
   private jumpedAt = Number.NEGATIVE_INFINITY
@@ -47,8 +47,8 @@ export class Clock {
   }
 
   /**
-   * Records when the result of `time` jumps, for example because the machine's clock was set. Call
-   * this often.
+   * Records when the result of `time` jumps by more than `maxSkewMs`, for example because the
+   * machine's clock was set. Call this often.
    */
   watch(at: Instant): void {
     const lead = this.time(at) - at.now

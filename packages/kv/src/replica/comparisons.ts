@@ -44,27 +44,28 @@ interface Comparison {
    */
   evidence: Responder | undefined
   /**
-   * Our values that the peer has received but no longer holds. Undefined if we cannot determine
+   * Our writes that the peer has received but no longer holds. Undefined if we cannot determine
    * them.
    */
   absent: Write[] | undefined
   /**
-   * Lets `isCopied` check our copy of each differing leaf of the hash tree. Only a peer on 0.6 or
-   * earlier needs that check, because it does not say which of our writes it lacks. `sum` is the
-   * peer's checksum of the leaf. `hadOld` is true if we held an old value there. The peer may have
-   * deleted such a value and forgotten the tombstone.
+   * The data that `isCopied` needs to check whether we have fully copied a leaf of the hash tree,
+   * by leaf. Only a peer on 0.6 or earlier needs that check, because it does not say which of our
+   * writes it lacks. `sum` is the peer's checksum of the leaf. `hadOld` is true if one of our
+   * values there was so old that the peer may have deleted it and forgotten the tombstone.
    */
   readonly expected: Map<number, { readonly sum: number; readonly hadOld: boolean }>
   /**
-   * Our writes of keys for which the peer has sent an older value. The peer still has those keys,
-   * so it cannot have deleted them.
+   * Our writes of keys for which the peer has sent a value that we did not accept, usually an older
+   * one. The peer still has those keys, so it cannot have deleted them.
    */
   readonly ahead: Set<Write>
   /**
-   * These three fields detect changes to entries that were already compared. They record our
-   * identity as a writer, and two counters: pushes that brought old values, and undone local
-   * writes. If any of them changes during the comparison, it is unsafe to merge the peer's history
-   * of received writes, so we skip that.
+   * We must not merge the peer's history of received writes if an entry may have changed unnoticed
+   * after we compared it. So we skip the merge if any of these three values has changed since the
+   * comparison began. `self` is our identity as a writer. `oldPushes` counts the pushes that
+   * brought a value so old that the peer may have deleted it. `undone` counts the local writes that
+   * were undone.
    */
   readonly self: Origin
   readonly oldPushes: number
@@ -119,8 +120,8 @@ export class Comparisons {
   }
 
   /**
-   * Starts a comparison with a peer, unless another comparison is running, the storage is
-   * overloaded, or it is too early.
+   * Starts a comparison with a peer. Does nothing if another comparison is running, if the storage
+   * is overloaded, or if the pause between comparisons has not passed.
    * @param wantsAll whether to fetch every write, because the digests are equal but the expiry
    * times differ
    */
@@ -293,10 +294,10 @@ export class Comparisons {
     const { entries } = this.core.state
     const { sum, hadOld = true } = expected.get(leaf) ?? {}
     if (entries.leafSum(leaf) === sum) return true
-    // The checksums still differ. A write that we have and the peer had not received explains that
-    // harmlessly. Without such a write, the peer may have restarted empty during the comparison, so
-    // we do not trust the copy. Nor do we trust it if we had an old value here, which the peer may
-    // have deleted.
+    // The checksums still differ. That is expected if we hold a write that the peer had not
+    // received. Without such a write, the peer may have restarted empty during the comparison, so
+    // the leaf does not count as copied. Nor does it count if we had an old value here, which the
+    // peer may have deleted.
     const isLater = ({ origin, number }: Write): boolean =>
       history?.has(origin.id, number) === false
     return !hadOld && [...entries.writesIn(leaf)].some(isLater)
@@ -315,9 +316,9 @@ export class Comparisons {
       return
     }
     const { entries, isFull, room: free } = this.core.state
-    // Overstate our room until the store is marked as full. A running store gets that mark only by
-    // refusing a write. Given the true figure, the peer would leave out the values that do not fit,
-    // and we would have nothing to refuse.
+    // The request tells the peer how many bytes we have room for, and the peer leaves out values
+    // that do not fit. But a running store reports that it is full only after it has refused a
+    // write. So overstate the room until then, to make the peer send a value that we can refuse.
     const room = Math.min(free + (isFull ? 0 : kvLimits.valueBytes), Number.MAX_SAFE_INTEGER)
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
@@ -364,9 +365,9 @@ export class Comparisons {
     if (history === undefined || comparison.self !== state.self) return
     for (const { originId, numbers } of history.list())
       core.checkOwnNumber(originId, numbers.highest)
-    // `absent` lists our values that the peer no longer holds. They count as deleted only if we
-    // accepted every write that the peer sent, because a write that we missed may be a newer value
-    // of one of those keys.
+    // `absent` lists our writes that the peer no longer holds. They count as deleted only if we
+    // missed none of the peer's writes (`isWhole`). A write that we missed may be a newer value of
+    // one of those keys.
     const isConclusive = absent !== undefined && isWhole
     if (isConclusive) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
     // Ignore a peer whose clock is far ahead, because it has expired keys that are still valid.
@@ -377,8 +378,9 @@ export class Comparisons {
     if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
-      // The peer's clock may be slightly ahead, so a value can expire there first. If the peer's
-      // store is full, it may drop the tombstone too. Do not mistake that for a deletion.
+      // Do not mistake an expiry for a deletion. The peer's clock may be slightly ahead, so a value
+      // can expire there first. An expired value leaves a tombstone, but a full store may evict
+      // that too.
       !write.isOver(discardedUntil) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)

@@ -25,8 +25,8 @@ export class ReplicaCore {
   name = ''
   at: Instant = { now: 0, wallMs: 0 }
   /**
-   * The members to which one of our answers is in flight. Each has a list of the requests that it
-   * has sent in the meantime, which are answered next.
+   * The members to which one of our answers is in flight. Each has a list of the requests to answer
+   * next. The list keeps only the member's latest request of each type.
    */
   readonly answering = new Map<string, ReplicaRequest[]>()
 
@@ -55,7 +55,8 @@ export class ReplicaCore {
 
   /**
    * Switches to a new origin (the identity under which we write) if a peer reports a write from our
-   * origin that we never made. Such a write means a forgery or a bug.
+   * origin that we never made. Such a write means a forgery or a bug. Without the switch, a later
+   * write of ours would reuse its sequence number.
    */
   checkOwnNumber(originId: string, number: number): void {
     const { state } = this
@@ -83,8 +84,9 @@ export class ReplicaCore {
   }
 
   /**
-   * Call this when a message is discarded instead of sent. If it was an answer, that answer no
-   * longer counts as in flight, so that the peer's next request is not held back.
+   * Call this when a message is discarded instead of sent. Only one answer to a peer's requests may
+   * be in flight at a time. So a discarded answer must stop counting as in flight, or it would
+   * block the next one.
    */
   dropMessage(token: SendToken | undefined): void {
     if (token !== undefined) this.answering.delete(token.member)
