@@ -42,8 +42,8 @@ export function eventJson(event: MemberlistEvent): Untimed<AgentEvent> {
 }
 
 /**
- * Returns false for an `update` event that changes no field that users see. Internal announcements,
- * such as a member's link port, do not appear in events.
+ * Returns false for an `update` event that leaves the member's address, metadata and protocol
+ * versions unchanged. This hides internal announcements, such as a member's link port, from users.
  */
 export function isVisible(event: MemberlistEvent): boolean {
   if (event.type !== 'update') return true

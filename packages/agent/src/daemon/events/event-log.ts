@@ -59,7 +59,7 @@ export class EventLog {
 
   /**
    * Returns the events that follow this id, for a client that resumes its stream. Without an id, it
-   * returns no events. For an invalid id or one from before a restart, it returns all stored
+   * returns no events. For a malformed id or one from before a restart, it returns all stored
    * events.
    *
    * `missed` is true if some of the requested events have already been dropped. `position` is the

@@ -185,7 +185,8 @@ export class App {
 }
 
 /**
- * A route for a static file or the API's description. These hold no data, so they need no token.
+ * A route for the start page, a static file or the API's description. These reveal at most the
+ * agent's name, so they need no token.
  */
 function fileRoute(path: string, handle: Route['handle']): Route {
   return route({

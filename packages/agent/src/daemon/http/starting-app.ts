@@ -10,6 +10,7 @@ import { jsonReply, type Reply, write } from './server/reply.ts'
 /**
  * Answers health checks while the agent loads its store, so that no liveness probe kills it. Other
  * requests wait until the API is ready, because a client may assume that an open port means ready.
+ * At most `heldAtStart` requests wait, and further ones are refused.
  */
 export class StartingApp {
   /** How much of the store is loaded, from 0 to 1. */

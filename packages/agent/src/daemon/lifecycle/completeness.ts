@@ -7,8 +7,8 @@ import type { Lack } from './lack.ts'
 
 const CHECK_MS = 5_000
 /**
- * How long we give a full store to notice that it is missing a refused write. The store notices
- * when it next compares its keys with a peer's, and comparisons are up to 30 s apart.
+ * How long we give a full store to notice that it is behind, after it has refused a write from a
+ * peer. It notices at its next comparison of keys with that peer, which can be 30 s later.
  */
 const COMPARED_MS = 45_000
 const POLL_MS = 20
@@ -52,9 +52,9 @@ export class Completeness implements Disposable {
     // With `--kv go-example`, the store loads only as many keys from disk as fit into its size
     // limit. If it starts full, it may have skipped some.
     if (store.wire === 'go-example' && store.stats().full) this.lose('full')
-    // If our store is full, a departing member may take the only copy of some keys with it. The
-    // store's `onSourceLost` is not enough to detect that. It fires only if the store already knows
-    // that the member had different data.
+    // If our store is full, a departing member may have the only copy of some keys. The store's
+    // `onSourceLost` callback can miss this case, because it fires only if the store already knows
+    // that the member's data differs from ours.
     list.on('event', ({ type }) => {
       if (type === 'leave' || type === 'fail') this.sourceLost()
     })
@@ -73,8 +73,8 @@ export class Completeness implements Disposable {
   }
 
   /**
-   * Like `reason`, but first waits for the store to catch up. Even a healthy store is behind for a
-   * moment whenever a member joins.
+   * Like `reason`, but waits up to `exportWaitMs` if the store is only lagging behind its peers.
+   * Even a healthy store is behind for a moment whenever a member joins.
    */
   async reasonAfterWaiting(signal: AbortSignal): Promise<Lack | undefined> {
     const until = performance.now() + httpLimits.exportWaitMs
@@ -116,9 +116,9 @@ export class Completeness implements Disposable {
   private check(): void {
     const { full: isFull, peers, peersAhead, refused } = this.store.stats()
     if (this.loss === 'full-source-gone' && !isFull) this.loss = 'full'
-    // A full store may be missing keys even though no peer seems to be ahead. So we wait until it
-    // has had time to compare its keys with a peer's. The Go example's protocol has no such
-    // comparison.
+    // A full store may be missing keys even though no peer seems to be ahead. So it counts as
+    // behind until it has had time to compare its keys with a peer's. The Go example's protocol has
+    // no such comparison, so a full store with that protocol always counts as behind.
     const isCompared = this.store.wire === 'native' && performance.now() >= this.comparedAt
     const isBehind = peersAhead > 0 || (isFull && !isCompared)
     if (refused.full > this.refusals) {

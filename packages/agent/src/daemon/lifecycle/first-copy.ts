@@ -49,7 +49,8 @@ export class FirstCopy implements Disposable {
 
   /**
    * Starts delaying requests until the other members' keys have been copied.
-   * @param graceMs how long an agent without peers delays reads, in case another member appears
+   * @param graceMs how long to wait for a first peer. With an empty store, requests wait this long
+   * even if the agent is not joining. With keys from disk, reads wait at most this long for a peer
    */
   begin(graceMs: number): void {
     const now = performance.now()
@@ -61,9 +62,9 @@ export class FirstCopy implements Disposable {
   }
 
   /**
-   * Whether other members may be about to contact this agent. That holds for a short time after a
-   * start with an empty store and no peers: the agent may be a restarted seed, to which the cluster
-   * will reconnect.
+   * Whether other members may be about to contact this agent. An agent that starts with an empty
+   * store and no peers may be a restarted seed, to which its cluster will soon reconnect. So this
+   * is true for a short time after such a start.
    */
   get expectsCallers(): boolean {
     if (this.isSettled || !this.beganEmpty) return false
@@ -108,9 +109,10 @@ export class FirstCopy implements Disposable {
     } else if (peers === 0 && (isSeeking || this.hasLostSource)) this.enter('incomplete')
     else {
       this.enter('complete')
-      // The copy is finished for good once the agent has caught up with a peer. It is also finished
-      // if the agent is alone after `firstCopyMs`. The agent is then the cluster's first member,
-      // and members that join later must not delay its requests.
+      // The state is final once the agent has caught up with a peer. It is also final if
+      // `firstCopyMs` has passed, and the agent neither has a peer nor is looking for one. The
+      // agent is then the cluster's first member, and members that join later must not delay its
+      // requests.
       this.isSettled = peers > 0 || isLate
     }
     if (this.isSettled) return

@@ -52,8 +52,8 @@ export class JoinRefusal {
   /** Joins, and resolves when no member refuses this agent any more. */
   async follow(join: () => Promise<Outcomes>, warn: (text: string) => void): Promise<void> {
     try {
-      // Join again after each mismatch is resolved, because a different member may still refuse our
-      // key or label.
+      // When one member stops refusing our key or label, another member may still refuse it. So we
+      // join again each time, and check the new result.
       do {
         const mismatch = await this.find(await join())
         if (mismatch === undefined || this.isOver()) return

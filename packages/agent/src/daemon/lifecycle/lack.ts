@@ -5,8 +5,8 @@ export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'unreadable'
 
 export interface MissingPeers {
   /**
-   * The peers to report as unreachable. All members saved in the data directory come first. Then
-   * come any other addresses at which the latest join failed.
+   * The peers to report as unreachable. The list has the members saved in the data directory,
+   * followed by any other addresses that the latest join failed to reach.
    */
   readonly missing: readonly string[]
   readonly membersPath: string | undefined

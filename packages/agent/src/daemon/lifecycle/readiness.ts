@@ -12,10 +12,11 @@ export const dataGone =
   'Restart it while other members run, so that it can copy their keys.'
 
 /**
- * How long a joining agent may stay unready while it watches for agents of hearsay's first release.
- * We cannot read their keys, and they look like Go programs until their store sends us a greeting.
- * - `newName`: an old agent greets a new member three times in 1.5 s.
- * - `knownName`: it may miss a known member's restart, and then greets that member only every 5 s.
+ * How long a joining agent may stay unready to find out whether any member runs hearsay's first
+ * release. We cannot read the keys of such an old agent. It looks like a Go program until its store
+ * sends us a greeting message.
+ * - `newName`: applies if our name is new to the cluster. Old agents greet us three times in 1.5 s.
+ * - `knownName`: applies otherwise. Old agents may miss our restart, and then greet only every 5 s.
  */
 const greetingMs = { newName: 1_500, knownName: 6_000 }
 
@@ -61,7 +62,8 @@ export class Readiness {
    */
   isJoining = false
   /**
-   * True if the latest join reached no member, so that the agent is still looking for its cluster.
+   * True if the latest join failed and reached no member, so that the agent is still looking for
+   * its cluster. It is false if the join was refused because our name is taken.
    */
   isSeeking = false
   /** True once the data directory has been deleted. */
@@ -156,10 +158,10 @@ export class Readiness {
 
   /**
    * Whether `--ready-when-cut-off` keeps this agent ready. An agent without peers cannot tell
-   * whether they have failed or it is cut off, so the operator decides with this flag.
+   * whether the peers have failed or its own network has, so the operator decides with this flag.
    *
-   * The flag also applies while the peers return. They are unready until they have caught up. If
-   * this agent also became unready to catch up with them, no agent would serve clients.
+   * The flag also keeps this agent ready while it catches up with peers that come back. Those peers
+   * are unready until they have caught up themselves, so otherwise no agent would serve clients.
    */
   private get keepsServing(): boolean {
     return this.readyWhenCutOff && this.firstCopy.isSettled && this.firstCopy.state === 'complete'
@@ -168,8 +170,8 @@ export class Readiness {
   private get membersAhead(): number {
     if (this.hasCaughtUp || this.keepsServing) return 0
     const { full, peersAhead } = this.store.stats()
-    // A full store can never catch up, so being behind does not make the agent unready in that
-    // case. The full store is reported separately.
+    // A full store cannot catch up, so its lag does not make the agent unready. The log and
+    // `hearsay doctor` report a full store instead.
     if (peersAhead > 0 && !full) return peersAhead
     this.hasCaughtUp = !this.isJoining && !this.isSeeking && !this.isCutOff
     return 0

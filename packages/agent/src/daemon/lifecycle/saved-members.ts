@@ -37,9 +37,9 @@ export class SavedMembers implements Disposable {
   }
 
   /**
-   * Marks the data directory as a copy of another agent's, and forgets the saved members. That
-   * keeps our next start from joining the original agent's cluster. We cannot rely on detecting the
-   * copy again, because that works only while the original agent runs.
+   * Marks the data directory as a copy of another agent's. It also clears the saved members, so
+   * that our next start does not join the original agent's cluster. That start might not detect the
+   * copy again, because detection works only while the original agent runs.
    */
   markAsCopyOf(original: string): void {
     this.change((data) => {
@@ -50,9 +50,9 @@ export class SavedMembers implements Disposable {
   }
 
   /**
-   * Saves the members. The first write is immediate, because a process may be killed as soon as it
-   * has joined. Later writes are at least a second apart, because a thousand members may join in
-   * one second.
+   * Saves the members to disk, at most once a second, because a thousand members may join in one
+   * second. The first call saves immediately, because the process may be killed as soon as it has
+   * joined.
    */
   save(): void {
     this.hasUnsavedChanges = this.timer !== undefined

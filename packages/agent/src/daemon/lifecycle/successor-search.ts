@@ -61,14 +61,15 @@ export class SuccessorSearch {
 
   /**
    * Whether all other members with a replica are gone or reply that they are leaving. A member that
-   * does not reply counts as staying, because it may just be busy.
+   * does not reply counts as staying, because it may just be busy. At most `MAX_MEMBERS` are asked,
+   * and any others count as staying too.
    */
   async isLast(): Promise<boolean> {
     const { peers, store } = this.parts
     if (store.stats().peers === 0) return true
     if (store.wire === 'go-example') return false
-    // A member in `mayStay` has said that it stays, or did not reply. Do not ask again, because
-    // waiting for another timeout would delay the shutdown.
+    // A member in `mayStay` has said that it will keep running, or has not replied. Do not ask it
+    // again, because waiting for another timeout would delay the shutdown.
     if (this.holders().some(({ name }) => this.mayStay.has(name))) return false
     const answers = this.holders()
       .slice(0, MAX_MEMBERS)

@@ -6,8 +6,8 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 
 const spreadIntervalMs = 200
 /**
- * Limits the `spread` events in one interval. Each event reports how far one traced write has
- * replicated. For further writes, clients can query `GET /v1/spread`.
+ * The maximum number of `spread` events per `spreadIntervalMs`. Each event reports how far one
+ * traced write has replicated. Further writes get no event, but clients can query `GET /v1/spread`.
  */
 const maxFollowed = 16
 

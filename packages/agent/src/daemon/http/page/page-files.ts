@@ -37,8 +37,8 @@ export class PageFiles {
   private readonly files = new Map<string, PageFile>()
 
   /**
-   * @param folder the output of Vite, which must exist. If it is undefined or empty, there is no
-   * page.
+   * @param folder the folder into which Vite has built the dashboard. If it is given, it must
+   * exist. Without a folder, or without files in it, no dashboard is served.
    */
   constructor(folder: string | undefined) {
     if (folder === undefined) return

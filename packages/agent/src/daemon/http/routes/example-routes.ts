@@ -17,8 +17,8 @@ const textHeaders = { ...empty.headers, 'content-type': 'text/plain; charset=utf
 
 /**
  * The three routes of the Go example program asim/memberlist, with its status codes and texts. As
- * in that program, no response says whether the key existed. Unlike there, `/add` refuses keys that
- * the store cannot hold, such as the empty key in the native store.
+ * in that program, reading or deleting a missing key is not an error. Unlike that program, `/add`
+ * refuses keys that the store cannot hold, such as the empty key in the native store.
  */
 export function exampleRoutes(agent: AgentServices): Route[] {
   const { store } = agent

@@ -171,7 +171,8 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
 }
 
 /**
- * Returns the key from the path, or else from `?key=`, since clients remove `.` and `..` in paths.
+ * Returns the key from the path, or else from `?key=`. The query is an alternative because many
+ * clients remove the segments `.` and `..` from a path.
  */
 function keyOf({ parameters, query }: KeyInput): string {
   const key = parameters['key'] || query.key

@@ -37,7 +37,8 @@ export function readArrivedBody(
 
 /**
  * Reads the body of a request once there is memory for it. If its Content-Length is too large, it
- * is refused before any of it is read. Without a Content-Length, we reserve `maxBytes`.
+ * is refused before any of it is read. The size of a chunked body is unknown, so we reserve
+ * `maxBytes` for it.
  */
 export async function readBody(
   exchange: HttpExchange,

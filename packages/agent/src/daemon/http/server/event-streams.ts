@@ -81,8 +81,8 @@ export class EventStreams {
 
   /**
    * Disconnects stalled clients until their unsent bytes together fit into `allBehindBytes`.
-   * Backpressure alone does not guarantee that: each client may exceed its share by one event,
-   * which adds up with thousands of clients.
+   * Backpressure limits each client to an equal share of those bytes, but a client may exceed its
+   * share by one event. With thousands of clients, that excess adds up.
    */
   private sweep(): void {
     if (this.readers.size <= httpLimits.streamReaders) {

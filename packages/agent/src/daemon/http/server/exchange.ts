@@ -47,8 +47,8 @@ export class HttpExchange implements RequestHead {
   }
 
   /**
-   * Lets the connection's next request start. A write calls this before it waits for the disk, so
-   * that pipelined writes share one sync.
+   * Lets the connection's next request start. A handler that writes a key calls this before it
+   * waits for the disk, so that pipelined writes can share one fsync.
    */
   tookEffect(): void {
     this.pipeline?.next()

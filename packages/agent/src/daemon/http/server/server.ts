@@ -85,8 +85,9 @@ export class HttpServer implements AsyncDisposable {
 }
 
 /**
- * Returns the listener for Node's parse errors. A request that failed because of UTF-8 in its URL
- * is parsed again, and every other unparsable request is refused.
+ * Returns the listener for Node's parse errors. Node rejects unescaped UTF-8 in a URL, so we
+ * percent-encode such a URL and parse the request again, if that is safe. Every other unparsable
+ * request is refused.
  */
 function parseErrorListener(server: Server, connections: Connections) {
   const failed = new WeakSet<Duplex>()
@@ -102,8 +103,8 @@ function parseErrorListener(server: Server, connections: Connections) {
     const isIdle = connections.latest(socket)?.writableFinished !== false
     const encoded = isFirstError && isIdle ? EncodedConnection.takeOver(socket, error) : undefined
     if (encoded === undefined) {
-      // Delay the error response. Valid requests that came before the unparsable bytes are answered
-      // at the end of this event loop turn, and their responses must go first.
+      // Delay the error response. Valid requests that came before the unparsable bytes may still be
+      // queued until the end of this event loop turn. The delay lets them respond first.
       setImmediate(() => answerUnreadable(error, socket, connections.latest(socket)))
       return
     }

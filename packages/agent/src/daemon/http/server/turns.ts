@@ -4,9 +4,10 @@ const maxMs = 10
  * Handles requests in batches, after the event loop has read all ready sockets. Reading many and
  * then answering many costs far less CPU than alternating between the two.
  *
- * After `maxMs` of work, the remaining requests wait for the next turn of the event loop, so that
- * many expensive requests delay neither health checks nor gossip. While there is such a backlog,
- * the newest requests are handled first, because clients that have waited long may have given up.
+ * After `maxMs` of work, the remaining requests wait for the next turn of the event loop, so that a
+ * flood of expensive requests cannot starve health checks and gossip. While there is such a
+ * backlog, the newest requests are handled first, because clients that have waited long may have
+ * given up.
  */
 export class Turns {
   private readonly waiting: (() => void)[] = []

@@ -16,9 +16,11 @@ interface ParseError extends Error {
 }
 
 /**
- * Matches the start of a request line, up to the first non-ASCII byte of its URL. None of these
- * methods is a suffix of another HTTP method, so trailing bytes of an earlier body cannot change
- * which method we read.
+ * Matches the start of a request line, up to the first non-ASCII byte of its URL.
+ *
+ * The input is a chunk from the socket, so it may begin in the middle of a method, or with the end
+ * of the previous body. We still cannot match the wrong method: no other HTTP method ends with one
+ * of these five, and none of the five ends with another method.
  */
 const beforeNonAscii = /^(?:GET|HEAD|PUT|POST|DELETE) [!-~]+(?=[\x80-\xff])/
 
