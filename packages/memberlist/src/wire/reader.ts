@@ -107,9 +107,9 @@ export class Reader {
   }
 
   /**
-   * Reads a key and returns its position in `fields`, or UNKNOWN_FIELD. The search starts at
-   * `expected`, normally the position after the previous field, since Go sends keys in sorted
-   * order.
+   * Reads a key and returns its index in `fields`, or UNKNOWN_FIELD. To save time, the search
+   * starts at the index `expected`. Go sends keys in sorted order, so callers normally pass the
+   * previous field's index plus one.
    */
   readField(fields: Fields, expected: number): number {
     const { bytes, position, end } = this

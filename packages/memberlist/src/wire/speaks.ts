@@ -14,9 +14,9 @@ import { copyBytes } from './span.ts'
  *                f5 68 6c        marks the record
  *
  * Flag 1 means that the application's thread is unresponsive. Flag 2 means that the member keeps
- * the replicated map. Since 0.5, flag 4 means that it tolerates false failure reports, and the upper
- * four bits identify its kind of lease store. The record is read from its end, so new fields go in
- * front.
+ * the replicated map of `@hearsay/kv`. Since 0.5, flag 4 means that it tolerates false failure
+ * reports, and the upper four bits identify its kind of lease store. The store tag is a hash that
+ * identifies the lease store itself. The record is read from its end, so new fields go in front.
  *
  * Go programs forward the metadata unchanged. Serf reads metadata that begins with ff as tags, and
  * ignores any bytes after them. The prefix ff 80 is an empty list of tags.
@@ -47,8 +47,8 @@ export interface SpokenLinks {
    */
   readonly storeUse?: number | undefined
   /**
-   * @internal A 16-bit tag of the store in which the member coordinates leases. Members with
-   * different tags use different stores.
+   * @internal A 16-bit hash that identifies the store in which the member keeps its leases. Members
+   * with different hashes use different stores.
    */
   readonly storeTag?: number | undefined
 }
@@ -102,9 +102,9 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
 }
 
 /**
- * Whether the metadata may belong to a member with a toolkit older than 0.5. Members grant leases
- * by a vote, and such a member stops waiting for a voter as soon as it is declared failed. It is
- * therefore unsafe to declare a running process failed.
+ * Whether the metadata may belong to a member with a toolkit older than 0.5. When such a member
+ * collects votes for a lease, it assumes that a voter reported as failed has exited, and does not
+ * wait for that vote. While such a member exists, a false failure report is unsafe.
  */
 export function takesFailureAsProof(meta: Uint8Array): boolean {
   const hasLinks = splitMeta(meta).speaks?.links !== undefined

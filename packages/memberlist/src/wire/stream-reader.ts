@@ -149,8 +149,9 @@ export class StreamReader {
   }
 
   /**
-   * Creates the rejection of a stream that lacks our key or label. If the stream does not look like
-   * memberlist's protocol at all, the reason is 'unknown-type' instead.
+   * Creates the error for a stream that lacks our label, is unencrypted although we require
+   * encryption, or is encrypted although we have no key. If the stream does not look like
+   * memberlist's protocol at all, the error has the reason 'unknown-type' instead of `reason`.
    */
   private *mismatch(reason: RejectionReason, reply?: string): Steps<StreamRejection> {
     const { arrived, position } = this

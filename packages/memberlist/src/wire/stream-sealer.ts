@@ -20,7 +20,8 @@ import { FRAME_LENGTH, type StreamRole, streamAdditional, writeFrame } from './s
 
 /**
  * From this size on, we compress a few samples first to see whether compressing the message pays
- * off. A shorter message has room for too few samples, and is always compressed.
+ * off. A shorter message has room for too few samples, so it is compressed whenever compression is
+ * enabled.
  */
 const SAMPLED_FROM_BYTES = 8 * 1024
 /**

@@ -3,9 +3,9 @@ import type { Span } from './span.ts'
 
 /**
  * Converts names between bytes and text. Names are bytes on the wire, and Go never checks that they
- * are UTF-8. We decode valid UTF-8 as usual, and map each invalid byte to the lone surrogate U+DC80
- * + (byte - 0x80), like Python's `surrogateescape`. So every name has a text, different names have
- * different texts, and converting back gives the same bytes.
+ * are UTF-8. We decode valid UTF-8 as usual. Like Python's `surrogateescape`, we map each invalid
+ * byte to a lone surrogate from U+DC80 to U+DCFF. So every name can be decoded, different names
+ * give different strings, and converting back gives the same bytes.
  */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const encoder = new TextEncoder()

@@ -40,8 +40,8 @@ export function encodeTunnelled({ packet, sourceNode, sourcePort }: Tunnelled): 
 }
 
 /**
- * Extracts the packet from a TCP ping. Returns undefined if there is none, or it exceeds
- * `maxBytes`.
+ * Extracts the tunnelled packet from a TCP ping. Returns undefined if the ping is malformed, if it
+ * lacks the packet or the source port, or if the packet exceeds `maxBytes`.
  */
 export function decodeTunnelled(ping: StreamMessage, maxBytes: number): Tunnelled | undefined {
   const reader = readerOf(ping)
