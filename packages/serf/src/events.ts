@@ -16,7 +16,7 @@ export interface UserEvent {
   readonly payload: Uint8Array
   /**
    * The event's Lamport time. Events may arrive out of order. If our own event has to wait in the
-   * queue, other members may receive it with a later time than our listeners did.
+   * queue, other members may see a different time for it than our listeners did.
    */
   readonly time: number
   /**

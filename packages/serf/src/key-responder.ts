@@ -47,8 +47,8 @@ export class KeyResponder {
   private get keyring(): Keyring {
     const { keyring, settings } = this.list
     if (keyring === undefined || keyring.size === 0) throw new Error('Encryption is not enabled.')
-    // With unencrypted gossip, an attacker without the key could replace the key, or read it from
-    // the network.
+    // Refuse key operations if unencrypted gossip is allowed. An attacker could otherwise install a
+    // key without knowing ours, or read a key from the network.
     if (settings.gossipVerifyIncoming && settings.gossipVerifyOutgoing) return keyring
     throw new Error('Key operations are refused while this member allows unencrypted gossip.')
   }

@@ -33,8 +33,9 @@ export const serfLimits = {
    */
   historyEntries: 2_048,
   /**
-   * Keeps a burst of events from outrunning gossip. If we are still gossiping one of our events
-   * after this many Lamport ticks, our newer events wait in the queue.
+   * Keeps a burst of events from being sent faster than gossip can spread them. New events wait in
+   * the queue while an event that we are still gossiping is at least this many ticks behind our
+   * Lamport clock.
    */
   gossipedTicks: 128,
   /**

@@ -23,9 +23,9 @@ export const serfSettings = {
 } as const
 
 /**
- * Returns the warning for a delegate protocol version that Serf refuses. We do not override the
- * setting, because an existing cluster of Node members may use that version. With another version,
- * this member could not join them.
+ * Returns the warning for a delegate protocol version that Serf refuses. We only warn, because an
+ * existing cluster of Node members may use that version. If we overrode the setting, this member
+ * could not join that cluster.
  */
 export function protocolWarning(version: number): string {
   return (

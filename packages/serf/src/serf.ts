@@ -46,8 +46,8 @@ const REAP_INTERVAL_MS = 15_000
 const BROADCAST_TIMEOUT_MS = 5_000
 const EVENTS_POLL_MS = 20
 /**
- * After leaving, a member keeps answering for this many gossip intervals, while the news of its
- * leave spreads.
+ * After leaving, a member keeps answering its peers for this many gossip intervals, while the news
+ * of its leave spreads. The timeout of `leave` may cut this wait short.
  */
 const LINGER_INTERVALS = 5
 
@@ -177,7 +177,7 @@ export class Serf implements AsyncDisposable {
 
   /**
    * All members, including those that failed or left within the last `reconnectTimeoutMs` (24 hours
-   * by default) and were not pruned.
+   * by default) and were not pruned. At most 16,384 failed and left members are kept.
    */
   get members(): readonly SerfMember[] {
     return this.engine.members.all
@@ -211,9 +211,10 @@ export class Serf implements AsyncDisposable {
    * Gossips a user event to all members, including this one. In a burst, the events are queued and
    * sent in turn.
    *
-   * You can send events before `join` has succeeded. They stay queued for up to a minute. But if
-   * another member joins this one before you call `join`, the queued events are not gossiped. Only
-   * members that ask for a replay get them.
+   * You can send events before `join` has succeeded. They are gossiped when it succeeds, unless
+   * they have waited for more than a minute by then. But if another member joins this one before
+   * you call `join`, the queued events are not gossiped. Only members that ask for a replay get
+   * them.
    * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   userEvent(
@@ -436,9 +437,9 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Waits until our queued events have been gossiped. Without peers, it waits only while a join is
-   * in progress. We do not speed up gossip for this, since the other members would not relay the
-   * events any faster.
+   * Waits until our queued events have been gossiped, but not beyond `deadline`. Without peers, it
+   * waits only while a join is in progress. We do not speed up gossip for this, since the other
+   * members would not relay the events any faster.
    */
   private async gossipEvents(deadline: number): Promise<void> {
     const isOwed = (): boolean => this.engine.outbox.size > 0 && (this.hasPeers || this.joins > 0)

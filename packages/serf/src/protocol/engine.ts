@@ -143,9 +143,10 @@ export class SerfEngine {
     this.queries.history.clock.witness(state.queryTime - 1)
     this.mergeIntents(now, state)
     // Our join message must be newer than any join or leave of an earlier process with our name.
-    // Our Lamport clock is ahead of those only after the first merge, so announce the join then.
-    // The peer may also hold a leave message about us that we never received. Its time for our name
-    // is then later than ours, and we announce the join again.
+    // Our Lamport clock passes those messages only in the first merge, so announce the join then.
+    //
+    // Announce it again if the peer has a later intent about us than we do. That intent may be a
+    // leave that we never received.
     const isOutdated = (state.intentTimes.get(this.name) ?? 0) > this.members.timeOf(this.name)
     if (!this.hasSynced || isOutdated) this.announce(now)
     this.hasSynced = true
@@ -157,9 +158,9 @@ export class SerfEngine {
   private mergeIntents(now: number, { intentTimes, left }: State): void {
     for (const [name, time] of intentTimes) {
       if (!left.has(name)) this.takeIntent(now, { type: 'join', name, time, prune: false })
-      // We apply the leave one tick after the time in the peer's state. Skip members that we
-      // already list as left, or each push/pull would add another tick. The old leave would
-      // eventually override a later join.
+      // A member that the peer lists as left gets a leave intent, one tick after the peer's time
+      // for that member. Skip members that we already list as left. Otherwise each push/pull would
+      // add another tick, until the old leave overrode a later join.
       else if (this.members.get(name)?.status !== 'left') {
         this.takeIntent(now, { type: 'leave', name, time: time + 1, prune: false })
       }

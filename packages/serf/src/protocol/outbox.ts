@@ -22,9 +22,11 @@ interface Waiting {
  */
 export class SerfOutbox {
   /**
-   * `alone`: this member has not tried to join, and no other member has contacted it. `joining`: it
-   * expects a cluster, but does not have the cluster's event clock yet. `synced`: it has merged a
-   * peer's clock.
+   * How far this member is in joining a cluster. Events are gossiped only in the phase `synced`.
+   *
+   * - `alone`: it has not tried to join, and no other member has contacted it.
+   * - `joining`: it expects a cluster, but does not have the cluster's event clock yet.
+   * - `synced`: it has merged a peer's event clock.
    */
   private phase: 'alone' | 'joining' | 'synced' = 'alone'
   private readonly waiting: Waiting[] = []
@@ -44,8 +46,8 @@ export class SerfOutbox {
   }
 
   /**
-   * Queues an event, and returns it with a provisional Lamport time. The final time is later if the
-   * clock advances while the event waits.
+   * Queues an event, and returns it with a provisional Lamport time. The event gets its final time,
+   * which may differ, when it leaves the queue.
    * @throws MemberlistError ERR_TOO_LARGE, ERR_OVERLOAD
    */
   add(now: number, content: Omit<EventMessage, 'type' | 'time'>): EventMessage {
@@ -103,7 +105,7 @@ export class SerfOutbox {
   release(): void {
     while (this.phase === 'synced' && this.waiting.length > 0) {
       // Without peers, the broadcast would never finish, so the event goes only into the history of
-      // recent events. Members that return get it from there in a push/pull.
+      // recent events. A peer that reconnects later receives that history in a push/pull.
       if (!this.effects.hasPeers()) this.takeNext()
       else if (this.hasRoom) this.gossip(this.takeNext())
       else return
@@ -124,8 +126,9 @@ export class SerfOutbox {
         { data: { waiting: this.waiting.length } },
       )
     }
-    // Until this member has reached a cluster, remove the oldest event instead of throwing. A
-    // member may stay alone forever, and its own listeners must keep getting its events.
+    // Until this member has reached a cluster, make room by removing the oldest queued event. The
+    // member may stay alone forever, and throwing would then keep all new events from its own
+    // listeners.
     if (this.phase === 'alone') this.takeNext()
     else this.drop(this.waiting.splice(0, 1).length)
   }

@@ -58,8 +58,8 @@ export function isPlausible({ vector, error, adjustment, height }: Coordinate): 
 }
 
 /**
- * Encodes our response to a query about a name conflict. Serf reads only the address of the member
- * that has the disputed name, so the other fields are left out.
+ * Encodes our response to a query about a name conflict: the name and address of the member that
+ * holds the disputed name. Serf reads only the address, so we omit the member's tags and status.
  */
 export function encodeConflictResponse(holder: Address | undefined): Uint8Array {
   if (holder === undefined) return encode(CONFLICT_RESPONSE, null)

@@ -11,8 +11,9 @@ export function encodeTags(tags: Tags): Uint8Array {
 }
 
 /**
- * Decodes the tags in a member's metadata, or returns undefined if they are malformed. As in Serf,
- * metadata that does not begin with the marker byte 0xff is read as the value of the tag `role`.
+ * Decodes the tags in a member's metadata, or returns undefined if they are malformed. Empty
+ * metadata has no tags. As in Serf, any other metadata that does not begin with the marker byte
+ * 0xff is read as the value of the tag `role`.
  */
 export const decodeTags = orUndefined((meta): Tags => {
   if (meta.length === 0) return {}
