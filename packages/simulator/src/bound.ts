@@ -1,10 +1,7 @@
 import type { Settings } from '@hearsay/memberlist'
 import { pushPullIntervalMs, suspicionTimeoutMs } from '@hearsay/memberlist/engine'
 
-/**
- * The pause between attempts to reach a failed member grows to at most this many reconnect
- * intervals.
- */
+/** The maximum backoff before the next attempt to reach a failed member, in reconnect intervals. */
 const RECONNECT_BACKOFF = 8
 
 /**
