@@ -23,8 +23,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   /** Connects to the peer. The driver then calls `Connector.dialled` or `Connector.dialFailed`. */
   dial(attempt: DialAttempt): void
   /**
-   * Reports that a live peer has been unreachable for 8 s, or for 15 s if it closed the last link
-   * itself. Called once per outage.
+   * Reports that a live peer has been unreachable for 8 s. The wait is 15 s if the peer seems to
+   * have crashed (see `Peer.hasHungUp`). Called once per outage.
    */
   unreachable(peer: string): void
   /**
@@ -71,10 +71,10 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  *
  * - Order: messages arrive in the order in which they were published. That also holds across
  *   topics, except for topics marked `isIndependent` and for peers before version 5.
- * - Cover: the subscriber gets each message published after it subscribed, or else a gap. The
- *   exception is a publisher that died before it ever reached the subscriber.
- * - Time: if a known publisher is silent for 15 s, the next periodic check reports a gap.
- * - Calm: without a fault there is no gap, once the publisher knows the subscription.
+ * - No silent loss: the subscriber gets each message published after it subscribed, or else a gap.
+ *   The exception is a publisher that died before it ever reached the subscriber.
+ * - Timely gaps: if a known publisher is silent for 15 s, the next periodic check reports a gap.
+ * - No false gaps: without a fault there is no gap, once the publisher knows the subscription.
  * - Recovery: once the faults are over, every new message arrives.
  */
 export class Links {

@@ -60,7 +60,7 @@ export class LinkLiveness {
 
   /**
    * Probes the peer if its link is quiet, and warns if the peer stays unreachable. Returns the
-   * delay in ms until the peer needs the next check.
+   * delay in ms until the peer needs the next check, or Infinity if the periodic check is enough.
    */
   watch(now: number, peer: Peer): number {
     const { link } = peer

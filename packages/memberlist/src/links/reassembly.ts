@@ -23,7 +23,8 @@ interface PartialFrame {
  * once, so that a started frame can always be finished. Until memory is free, we do not acknowledge
  * the frame's parts, which makes the peer wait.
  *
- * The memory use is limited to `reassemblyBytes`, plus `windowBytes` for each waiting lane.
+ * The memory use is limited to `reassemblyBytes`, plus `windowBytes` for each frame that is still
+ * waiting for memory.
  */
 export class Reassembly {
   private readonly limits: LinkLimits
@@ -70,8 +71,8 @@ export class Reassembly {
   }
 
   /**
-   * Returns the links whose peer has stopped in the middle of a frame, although we have room for
-   * it.
+   * Returns the links on which a peer has sent no further part of a frame for `silenceMs`. A frame
+   * that is waiting for memory does not count, since we are the ones who paused it.
    */
   stalled(now: number): Link[] {
     return [...this.frames].flatMap(({ link, hasRoom, lastPartAt }) =>

@@ -118,7 +118,8 @@ export class Requester {
   }
 
   /**
-   * Fails the remaining requests as `unsent`, because the peer has no link and will not get one.
+   * Fails the remaining requests as `unsent`. Call it when the peer has no link and we have stopped
+   * dialling it.
    */
   lost(): void {
     for (const pending of this.inFlight.select()) this.end(pending, { outcome: 'unsent' })

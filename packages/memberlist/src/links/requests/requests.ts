@@ -66,8 +66,9 @@ export class LinkRequests {
   }
 
   /**
-   * Sends a request that gets no response. It is dropped if no link opens within `oneWayMs`, or if
-   * the peer has stopped reading.
+   * Sends a request that gets no response. It is dropped if the member is gone, or if no link opens
+   * within `oneWayMs`. It is also dropped if too many requests are pending, or if the link has more
+   * than `inFlightBytes` of unsent data.
    * @throws MemberlistError ERR_TOO_LARGE
    */
   send(now: number, name: string, handler: string, { form, data }: OutgoingContent): void {
@@ -91,9 +92,11 @@ export class LinkRequests {
   }
 
   /**
-   * Writes a one-way message straight to the link, in order with requests. Returns false, and sends
-   * nothing, unless a link of version 4 or later is open to that instance of the member and has
-   * room.
+   * Writes a one-way message straight to the link. It stays in order with requests, except that a
+   * large frame, which is sent in parts, can be overtaken.
+   *
+   * Returns false, and sends nothing, unless a link of version 4 or later is open to that instance
+   * of the member and has room for the message.
    */
   sendDirect(now: number, name: string, instanceId: string, data: Uint8Array): boolean {
     const { limits } = this
@@ -176,7 +179,7 @@ export class LinkRequests {
     this.responders.delete(link)
   }
 
-  /** Fails the pending requests to a peer that will get no further link. */
+  /** Fails the pending requests to a peer that has no link, and that we no longer dial. */
   lost(peer: Peer): void {
     const requester = this.requesters.get(peer)
     this.requesters.delete(peer)

@@ -1,8 +1,9 @@
 import type { Content, OutgoingContent } from '../content.ts'
 
 /**
- * The outcomes of a request. `value` means that the handler returned the payload, and `threw` means
- * that the payload is the error that the handler threw. With the other outcomes, no handler ran.
+ * The outcomes of a request. With `value`, the payload is the handler's result. With `threw`, it is
+ * the error that the handler threw, or ERR_TOO_LARGE if the response was too large to send. With
+ * the other outcomes, no handler ran.
  */
 export const responseOutcomes = ['value', 'threw', 'no-handler', 'overload', 'not-owner'] as const
 export type ResponseOutcome = (typeof responseOutcomes)[number]

@@ -16,7 +16,8 @@ export class FrameSplitter {
   private readonly chunks: Buffer[] = []
   private bufferedBytes = 0
   /**
-   * The size of the next frame with its length prefix, or of the prefix alone until that arrives.
+   * While a frame is incomplete, this is its full size, including the length prefix. If the prefix
+   * itself is incomplete, this is the size of the prefix.
    */
   private needed = LENGTH_BYTES
 

@@ -39,8 +39,8 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   /** The advertised IP address, at which other members reach this one. */
   readonly host: string
   /**
-   * The addresses to try listening on. The first of `ports` that is free on one of them is used.
-   * Port 0 means any free port.
+   * The addresses and ports to try listening on. We try each port on every address before the next
+   * port, and use the first pair that works. Port 0 means any free port.
    */
   readonly hosts: readonly string[]
   readonly ports: readonly number[]
@@ -336,9 +336,11 @@ export class LinkNode {
   }
 
   /**
-   * Sends `bye` synchronously while the process exits. TLS may accept no more writes in this last
-   * turn of the event loop, so this returns the unsent bytes. Another thread must deliver them with
-   * `sendTails`.
+   * Sends `bye` synchronously while the process exits. A peer gets no `bye` if some of its messages
+   * cannot be written at once.
+   *
+   * TLS may accept no more writes in this last turn of the event loop, so this returns the unsent
+   * bytes. Another thread must deliver them with `sendTails`.
    * @param isAwaited whether the peers should report when this process has ended
    */
   leaveNow(isAwaited = false): AddressedTail[] {

@@ -40,7 +40,7 @@ export class LinkPort implements LinkSockets {
   private readonly limits: LinkLimits
   /**
    * The connections that have not yet proved the gossip key with their first bytes, oldest first.
-   * The set holds at most `limits.unproven`.
+   * Once there are `limits.unproven` of them, a new connection closes the oldest.
    */
   private readonly unproven = new Set<Socket>()
   /** The connections that are in their TLS handshake. At most `limits.handshakes`. */

@@ -6,8 +6,8 @@ import { PRE_SHARED_KEY } from './handshakes.ts'
 // preamble  "hsl" | handshake 1 | key id 4 | random 16 | proof 16
 //
 // The preamble is the first 40 bytes of every link connection. With one HMAC, it proves that the
-// dialling side has the gossip key, before we spend time on a TLS handshake. Replaying a recorded
-// preamble gains an attacker nothing, because the TLS handshake that follows needs the key itself.
+// dialling side has the gossip key, before we spend time on a TLS handshake. An attacker cannot
+// open a link by replaying a preamble, because the TLS handshake that follows needs the key itself.
 
 export const PREAMBLE_BYTES = 40
 const MAGIC = Buffer.from('hsl')

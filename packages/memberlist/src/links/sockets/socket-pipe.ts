@@ -251,8 +251,8 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
 let isAlwaysBusy = false
 
 /**
- * Counts consecutive long turns of the event loop. `watchTurns` starts the count, and a short turn
- * resets this to undefined.
+ * The number of consecutive event loop turns that took `STALE_MS` or longer. `watchTurns` starts
+ * counting. A shorter turn ends the count, and sets this variable to undefined.
  */
 let longTurns: { count: number } | undefined
 

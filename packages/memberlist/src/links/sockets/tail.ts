@@ -28,7 +28,7 @@ export interface AddressedTail extends Tail {
 
 /**
  * Sends each tail (the bytes that a link could not send before its process exits) on a new
- * connection. Resolves when all have been read or have failed. Never rejects.
+ * connection. Resolves when all these connections have closed or failed. Never rejects.
  */
 export async function sendTails(
   security: LinkSecurity,

@@ -79,8 +79,8 @@ export class Announcer {
     this.sentCount += next.length
     const hasMore = this.sentCount < this.subscriptions.size
     // A peer with version 1 of the link protocol measures the round trip with every `subscriptions`
-    // frame, and a late frame would spoil the result. So we use that frame only for the initial
-    // list, and send such a peer later subscriptions one by one.
+    // frame. That measurement is only valid just after the link has opened. So such a peer gets
+    // that frame only for the initial list, and gets later subscriptions one by one.
     if (this.isListing || (!isFirstVersion && (announcements.length > 1 || hasMore))) {
       // Write straight to the connection. `link.send` would split a large frame into parts, and an
       // `unsubscribe` could then overtake it.

@@ -18,8 +18,8 @@ interface PendingConfirmation {
  * Waits until every peer with an open link knows of a subscription. A peer reads frames in order,
  * so its reply to a probe frame confirms all subscriptions that we sent before.
  *
- * We do not wait for a peer without a link. Each new link begins with our list of subscriptions,
- * and the peer waits for that list before it reports its messages as sent.
+ * We do not wait for a peer without a link. Each new link begins with our list of subscriptions.
+ * The peer waits up to `holdUpMs` for that list before it reports its messages as sent.
  */
 export class Confirmations {
   private readonly waiting: PendingConfirmation[] = []
@@ -44,9 +44,9 @@ export class Confirmations {
       done()
       return
     }
-    // While `isAwaited` is set, messages from before the confirmation are not reported as missed.
-    // Set it only for a new subscription. An older one already has listeners, which must learn of
-    // missed messages.
+    // A new subscriber expects only the messages published after the confirmation, so `isAwaited`
+    // stops us from reporting earlier ones as missed. A subscription older than `confirmMs` does
+    // not get the flag, because its existing listeners must learn of missed messages.
     subscription.isAwaited = now - subscription.since < confirmMs
     this.waiting.push({ subscription, id: subscriptions.lastId, deadline: now + confirmMs, done })
     this.settle(now)

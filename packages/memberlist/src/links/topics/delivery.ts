@@ -27,8 +27,8 @@ export function sendEntry(now: number, link: Link, entry: LogEntry): void {
 }
 
 /**
- * Sends a `position` frame. It has the number of the message after which the topic continues for
- * this subscriber, and that message's age.
+ * Sends a `position` frame, which tells a subscriber the message number after which its topic
+ * continues. If `publishedAt` is given, the frame also has that message's age.
  */
 export function sendPosition(
   now: number,

@@ -117,8 +117,9 @@ export class Publisher {
     // Treat that message as sent on this link. Otherwise a later subscription could replay older
     // messages, which would arrive out of order.
     if (isOrdered && have !== undefined) link.lastSerial = Math.max(lastSerial, beginning.serial)
-    // The peer's last message (`have`) may be in the middle of a batch. Version 1 of the link
-    // protocol can deliver a batch message by message.
+    // Continue after the last message that the peer has (`have`), even if that is in the middle of
+    // a batch. This can happen because version 1 of the link protocol splits batches into single
+    // messages.
     const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
     const { byId, overrun } = this.subscriptionsOf(link)
     const missed = after === have ? 0 : after
@@ -128,8 +129,8 @@ export class Publisher {
     this.subscriptionTotal++
     if (topic.hasPublished) sendPosition(now, subscription, beginning.publishedAt)
     link.cursor = Math.min(link.cursor, beginning.offset)
-    // The peers' subscriptions may use three quarters of the memory budget. The rest is for our own
-    // subscriptions.
+    // Leave a quarter of the memory budget for our own subscriptions. Once the peers' subscriptions
+    // fill the other three quarters, we keep a new one only if we have published on its topic.
     if (topic.isUsed || this.bytes < 3 * this.budget.room) return
     this.budget.refuse()
     this.incomplete.add(link)

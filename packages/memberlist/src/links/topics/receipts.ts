@@ -63,8 +63,9 @@ export class Receipts {
   }
 
   /**
-   * Whether we have stopped waiting for this lagging peer. If so, this restarts the period
-   * (`keptUpMs`) for which the peer must keep up before we wait for it again.
+   * Whether we have stopped waiting for this lagging peer. We wait for it again only after it has
+   * kept up for `keptUpMs`. The peer is lagging right now, so a call that returns true restarts
+   * that period.
    */
   private isExcused(now: number, peer: Peer): boolean {
     const { excusedAt } = peer
