@@ -14,9 +14,9 @@ export interface MemberlistMetric {
 }
 
 /**
- * Converts the statistics to the metrics of Go's memberlist, under the same names. Bytes and counts
- * are totals since the start, and times are in milliseconds. `memberlist.gossip` is left out,
- * because our gossip rounds take no measurable time.
+ * Converts the statistics to the metrics of Go's memberlist, under the same names. Counters and
+ * summaries are totals since the start, and times are in milliseconds. `memberlist.gossip` is left
+ * out, because our gossip rounds take no measurable time.
  */
 export function memberlistMetrics(stats: MemberlistStats): MemberlistMetric[] {
   const { protocol, streams, queue, health, members } = stats

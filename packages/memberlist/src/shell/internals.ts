@@ -24,8 +24,8 @@ export interface MemberlistInternals {
   /** The sink for warnings about bad arguments. */
   readonly mistakes: { warn(text: string): void }
   /**
-   * A warning message with advice. It is set while other members cannot reach the advertised
-   * address.
+   * A warning message with advice. It is set when a test shows that a peer cannot reach our
+   * advertised address, and cleared when a peer does reach it.
    */
   readonly addressProblem: string | undefined
   /** Whether the transport uses a TLS certificate that has expired. */
@@ -42,18 +42,20 @@ export interface MemberlistInternals {
    */
   joinListed(addresses: readonly string[]): Promise<JoinResult>
   /**
-   * Registers the resolved join addresses (seeds) of a caller that joins with `retry: false`. If
-   * the member at one of these endpoints leaves or fails within `durationMs`, its endpoint is
-   * retried like any other seed.
+   * Registers resolved join addresses (seeds) for a caller that joins with `retry: false`. If the
+   * member at one of these endpoints leaves or fails, we try to join that endpoint again. The
+   * registration and the retries end after `durationMs`.
    */
   addSeeds(found: readonly JoinOutcome[], durationMs: number): void
   /**
    * Marks these addresses, `NAME/HOST:PORT`, as saved before a restart. The process that answers at
-   * such an address must pass the `JoinRule` before it is joined, even by `join`.
+   * such an address must pass the `JoinRule` before it is joined, even by `join`. An endpoint that
+   * is also a seed (a resolved join address) is treated as a seed instead.
    */
   restore(addresses: readonly string[], savedBy: SavedBy): void
   /**
-   * Joins a failed member if it is running at its old address. Resolves with whether it was joined.
+   * Joins the process at a failed member's old address, if `JoinRule` finds that it belongs to our
+   * cluster. Resolves with whether it was joined.
    * @throws MemberlistError if no member answers there
    */
   reconnect(member: FormerMember, timeoutMs: number): Promise<boolean>
@@ -72,7 +74,7 @@ export interface MemberlistInternals {
   findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined>
   /**
    * Makes the advertised address follow changes of this machine's IP address, for as long as all
-   * members are on this machine.
+   * members are on this machine. It does nothing if `bind` or `advertise` names a specific host.
    */
   roam(): void
   /** Whether a member answers a ping over TCP, even if it has left. Never rejects. */

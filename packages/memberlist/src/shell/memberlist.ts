@@ -350,7 +350,8 @@ export class Memberlist implements AsyncDisposable {
    * If both members have `MemberLinks`, a message of up to 16 MiB uses their link, and the call
    * resolves when the receiver confirms it. Otherwise it gets its own connection, and the call
    * resolves when the receiver closes that, which a member does once it has read the message.
-   * A message to an address, rather than to a member or its name, never uses a link.
+   * A message to an address, rather than to a member or its name, never uses a link. A message
+   * also gets its own connection if the link cannot be opened.
    *
    * A closed connection is no proof of delivery. A member with another label closes the connection
    * too. So may a proxy, a process that is killed, or a process that stops while it uses TLS. If

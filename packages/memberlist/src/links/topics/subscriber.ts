@@ -13,8 +13,9 @@ import { type Subscription, Subscriptions } from './subscriptions.ts'
 /** Why a subscriber may have missed messages of a publisher. */
 export type GapReason =
   /**
-   * The publisher has dropped the messages from its log, or published them before we had a link to
-   * it. This reason also applies if a publisher departs before it has learned of our subscription.
+   * The publisher has dropped the messages from its log, skipped them to keep the order across
+   * topics, or published them before we had a link to it. This reason also applies if a publisher
+   * departs before it has learned of our subscription.
    */
   | 'missed'
   /** The publisher failed, or left without a goodbye. Its last messages may not have arrived. */
@@ -59,14 +60,15 @@ export class Subscriber {
    */
   private readonly progress = new Map<Peer, SegmentedMap<Subscription, Progress>>()
   /**
-   * The records of `progress`, indexed by open link and then by the id that the peer gave the
-   * topic.
+   * Finds the `Progress` (the last message number received) for an incoming message. The keys are
+   * the open link, and then the id that the peer gave the topic.
    */
   private readonly incoming = new Map<Link, SegmentedMap<number, Progress>>()
   /**
    * The `Announcer` that sends our subscriptions to each peer. It is normally dropped when the link
-   * closes. We keep it if the peer could not accept all our subscriptions, because it knows which
-   * ones were left out. If that peer fails, we report those topics as possibly missing messages.
+   * closes. If the peer could not accept all our subscriptions, we keep the announcer to remember
+   * the topics that were left out. Should that peer fail, we report possibly missed messages on
+   * those topics.
    */
   private readonly announcers = new WeakMap<Peer, Announcer>()
   /** The peers that cannot accept all our subscriptions. */

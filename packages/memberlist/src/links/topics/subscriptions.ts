@@ -10,9 +10,9 @@ export interface Subscription {
   readonly since: number
   isActive: boolean
   /**
-   * Whether the application is waiting for the peers to confirm this subscription. The application
-   * then expects only messages published after the confirmation, so earlier messages are not
-   * reported as missed.
+   * Whether the application is waiting for the peers to confirm this subscription. While it waits,
+   * earlier messages are not reported as missed. The application expects only the messages that are
+   * published after the confirmation.
    */
   isAwaited: boolean
 }

@@ -22,8 +22,10 @@ export interface Publication extends Messages {
    */
   readonly isIndependent?: boolean
   /**
-   * Called with the number of subscribed peers, once the messages are written to all their links. A
-   * slow or unreachable peer delays the call only for a limited time; see `Receipts`.
+   * Called once the messages are written to the links of all subscribed peers. A slow or
+   * unreachable peer delays the call only for a limited time; see `Receipts`.
+   * @param receivers how many subscribed peers have been sent the messages, or can still get them
+   * from the log
    */
   settle(receivers: number): void
 }
@@ -73,8 +75,8 @@ export interface Beginning {
   readonly after: number
   /**
    * When the last message before the subscription's start was published, or undefined if there is
-   * none. This may be only an upper bound, because we lose the exact time when we forget an idle
-   * topic.
+   * none. The value may be only an upper bound: to save memory we forget idle topics, and keep just
+   * one time for all of them.
    */
   readonly publishedAt: number | undefined
   /**

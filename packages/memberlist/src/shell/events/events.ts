@@ -65,8 +65,8 @@ export type MemberlistEvent =
   | MemberlistWarning
 
 /**
- * A problem that an operator should know about. Most warnings are reported at most once per peer
- * and interval.
+ * A problem that an operator should know about. Most warnings are not repeated for the same code
+ * and host within 30 s.
  */
 export interface MemberlistWarning {
   readonly type: 'warning'

@@ -47,8 +47,9 @@ export class JoinRule {
   }
 
   /**
-   * Whether we can skip `allows` for this target, and so save an exchange. For a trusted target,
-   * `allows` could only discover that the member there is leaving.
+   * Whether we may join this target without calling `allows`, which can cost an extra exchange.
+   * `allows` would accept such a target anyway, unless the member there has left and is still
+   * running.
    */
   trusts(target: Target): boolean {
     if (this.seeds.isOnlySaved(target) || this.seeds.isDismissed(target.resolved)) return false
@@ -94,8 +95,8 @@ export class JoinRule {
       if (!mayHaveChanged || seeds.hasListedMember) throw this.refuse(to, former ?? target.name)
     }
     // The members at our join addresses (the seeds) may have been re-created under new names, so
-    // that we know none of them. Allow the join if the peer is alone, or if all its members are at
-    // seed addresses.
+    // that we know none of them. Allow the join if the peer is alone, or if all its live members
+    // are at seed addresses.
     const areSeeds = present.length <= 1 || present.every(({ record }) => seeds.at(record))
     if (former === undefined || this.trustsJoinAddresses || areSeeds) return true
     throw this.refuse(to, former)

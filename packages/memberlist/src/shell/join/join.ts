@@ -35,8 +35,9 @@ export interface JoinOutcome {
   /** The IP address and port, or undefined if the address did not resolve. */
   readonly resolved: Endpoint | undefined
   /**
-   * True if the address leads to this member itself. It is also true if the address was skipped
-   * without an error, as a retry in the background may do.
+   * True if the address leads to this member itself. A skipped address is marked in the same way,
+   * since it counts neither as joined nor as an error. For example, a retry in the background skips
+   * the address of a member that has left but is still running.
    */
   readonly local: boolean
   /** Why the attempt failed, or undefined if it did not fail. */

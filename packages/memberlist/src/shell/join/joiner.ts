@@ -300,8 +300,9 @@ export class Joiner {
   }
 
   /**
-   * Lets the engine schedule the next retry, which it does if this member is still alone. We first
-   * wait for the attempt to finish, but for at most `STALL_MS`. A newer attempt replaces this wait.
+   * Tells the engine when this attempt has finished, or has run for `STALL_MS`, whichever comes
+   * first. The engine then schedules a retry if this member is still alone. Only the latest attempt
+   * is reported.
    */
   private planRetry(attempt: Promise<JoinResult>): void {
     const { clock, engine } = this.node

@@ -18,8 +18,8 @@ const TESTS = 3
  */
 export class OwnAddress {
   /**
-   * A warning message with advice. It is set while other members cannot reach the advertised
-   * address.
+   * A warning message with advice. It is set when a test shows that a peer cannot reach our
+   * advertised address, and cleared when a peer does reach it.
    */
   problem: string | undefined
   readonly isAutomatic: boolean

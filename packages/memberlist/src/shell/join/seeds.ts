@@ -17,7 +17,8 @@ const AWAITED_MS = 600_000
 const INTERVAL_MS = 2_000
 /**
  * Most restarts take less than this time. For this long after a seed's member has failed or left,
- * we retry every `SOON_INTERVAL_MS`, to reach the new process soon after it starts.
+ * the retry interval is `SOON_INTERVAL_MS`, so that the cluster reaches the new process soon after
+ * it starts.
  */
 const SOON_MS = 60_000
 const SOON_INTERVAL_MS = 500
@@ -27,8 +28,9 @@ const SOON_INTERVAL_MS = 500
  */
 export const WATCHERS = 3
 /**
- * The delay before the next join attempt, after a process has answered at the address of a Go
- * member that had failed or left. See `Seeds.answered`.
+ * The base delay before the next join attempt, after a process has answered at the address of a Go
+ * member that had failed or left. `Seeds.answered` lengthens it in proportion to the cluster's
+ * size.
  */
 const answeredPauseMs = backoff(1_000, 30_000)
 
@@ -54,7 +56,8 @@ interface Seed {
   /** The name of the member that was at this endpoint and has failed or left. */
   former: string | undefined
   /**
-   * When the member at this endpoint failed or left. It is `LONG_AGO` if no restart is expected.
+   * When the member at this endpoint failed or left. It is `LONG_AGO` if the endpoint has not lost
+   * its member, or if we cancelled the wait for a restart.
    */
   vacatedAt: number
   /** The time at which this endpoint stops counting as a seed. */
