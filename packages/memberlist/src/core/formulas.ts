@@ -75,8 +75,8 @@ const HONEST_INCARNATION = 2 ** 31
 
 /**
  * The highest incarnation that we accept for a new member if the message came over TCP. In a
- * message about ourselves, we accept `maxIncarnationJump` more. There is no limit when a member
- * reports its own incarnation over TCP.
+ * message about ourselves, we accept `maxIncarnationJump` more. There is no limit for another
+ * member if the TCP connection is with that member's own host.
  *
  * The limit is higher than for UDP, so that an attacker cannot lock out an honest member. Suppose
  * that a forged accusation uses the highest plausible incarnation. The member refutes it with the

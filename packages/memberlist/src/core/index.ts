@@ -1,5 +1,5 @@
-// The entry point of the protocol: `Engine`, and the types that its methods use. Code outside this
-// folder imports the protocol only through this file.
+// The entry point of the protocol: `Engine`, and the types, constants and functions that its
+// callers need. Code outside this folder imports the protocol only through this file.
 
 export type { CoreOptions, Hooks } from './core.ts'
 export {

@@ -55,8 +55,9 @@ export function announceSelf(core: Core, finished?: (outcome: BroadcastOutcome) 
 }
 
 /**
- * Sets our incarnation to one above the given one, and gossips our alive message. At the highest
- * 32-bit value, the incarnation stays the same, or wraps around under Go's rules.
+ * Sets our incarnation to one above the given one. Then gossips our alive message, unless another
+ * process holds our name. At the highest 32-bit value, the incarnation stays the same, or wraps
+ * around under Go's rules.
  */
 export function raiseIncarnation(
   core: Core,

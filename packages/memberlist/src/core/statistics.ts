@@ -6,8 +6,9 @@ export class Counters {
   bytesSent = 0
   sendFailures = 0
   /**
-   * The alive, suspect and dead messages that changed our table, including our own conclusions (Go:
-   * `memberlist.msg.alive`, `.suspect` and `.dead`).
+   * How many alive, suspect and dead messages have changed our table. A change also counts if we
+   * made it ourselves, as when a failed probe makes us suspect a member. Go:
+   * `memberlist.msg.alive`, `.suspect` and `.dead`.
    */
   aliveMessages = 0
   suspectMessages = 0

@@ -16,7 +16,7 @@ const CONGESTED_ROUNDS = 25
  *
  * - Each round sends membership messages to only one member. User messages still go to the usual
  *   number of members.
- * - A duplicate alive message from another member counts as a transmission of ours.
+ * - A duplicate alive message from another member saves us transmissions of that message.
  * - A new member that we learn of over TCP is not queued at all, unless push/pulls are off.
  * - Each round makes sure that a push/pull is due soon (`Sync.hurry`). So one more push/pull runs
  *   after the last congested round, and delivers whatever the reduced gossip has missed.
@@ -45,9 +45,11 @@ export function spreadsByPushPull(core: Core): boolean {
 
 /**
  * While the gossip queue is congested, we send a queued message fewer times if another member sends
- * us the same message. Returns how many transmissions each such duplicate saves. A duplicate in a
- * push/pull saves more: it comes from a random peer, which suggests that the message has already
- * spread widely.
+ * us the same message. Returns how many transmissions each such duplicate saves.
+ *
+ * A duplicate in a packet saves one transmission, and a duplicate in a push/pull saves a quarter of
+ * `transmitLimit`. A push/pull comes from a random peer, so a duplicate there suggests that the
+ * message has already spread widely.
  */
 export function transmitsSavedByDuplicate(core: Core, source: Source): number {
   return isProven(source) ? core.transmitLimit >> 2 : 1

@@ -5,10 +5,10 @@ const RESOLUTION = 2 ** 30
 /**
  * Chooses gossip and push/pull partners mostly in our own zone.
  *
- * Traffic between zones does not grow with their size. If each member sends three packets per
- * round, then all of zone A together sends about three to zone B. We never cross zones more often
- * than the default random choice would. No member has a special role, so a zone stays connected as
- * long as any of its members is alive.
+ * Traffic between two zones does not grow with the number of members in them. If each member sends
+ * three packets per round, then all of zone A together sends about three to zone B. We never cross
+ * zones more often than the default random choice would. Any member may contact another zone, so a
+ * zone stays connected to the other zones as long as one of its members is alive.
  *
  * Members without a zone are treated as part of our zone, so that all members keep talking to them.
  */

@@ -9,8 +9,9 @@ export interface Address {
  *
  * - `packet`: anyone can send a packet, with any source address.
  * - `stream`: the host is genuine, since a TCP connection cannot come from a forged address.
- * - `answer`: the reply on a stream that we opened, so it is no replay, and the peer exists.
- * - `self`: our own conclusion.
+ * - `answer`: the reply on a stream that we opened. We chose the peer, so the peer exists, and no
+ *   other host can slip in a replay of an old message.
+ * - `self`: no message arrived. We reached the result ourselves, as after a failed probe.
  *
  * The port of a stream is meaningless. The object is reused after the call, so copy it to keep it.
  */

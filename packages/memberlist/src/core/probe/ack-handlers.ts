@@ -9,8 +9,8 @@ export abstract class AckHandler {
   private readonly handlers: AckHandlers
 
   /**
-   * To keep receiving the acks for the pings of a handler that has just ended, pass that handler's
-   * `sequence`.
+   * @param sequence the sequence number of a handler that has just ended. The new handler then
+   * receives any late ack for that handler's pings. Default: a random number
    */
   constructor(handlers: AckHandlers, sequence?: number) {
     this.handlers = handlers

@@ -15,7 +15,8 @@ const ROUND_MS = 50
  *
  * - If the member answers in any way, it is alive.
  * - If a connection is refused and a helper acks its own ping, the member has crashed.
- * - If neither happens within a probe timeout after the rounds, the normal probes decide.
+ * - Otherwise the check ends without a result, and the normal probes decide. It ends once a probe
+ *   timeout and two round trips have passed after the rounds.
  *
  * The helper's ack shows that we are not the member that is cut off. A cluster of two has no
  * helper, so there the refused connection is enough.

@@ -174,8 +174,8 @@ class RelayedPing extends AckHandler {
   }
 
   /**
-   * Sends a nack, if one was requested, when the target's ack is overdue. A late ack is still
-   * forwarded.
+   * Sends a nack, if one was requested, when the target's ack is overdue. We still forward the ack
+   * if it arrives within one more probe interval.
    */
   timedOut(): void {
     if (this.isLate) {

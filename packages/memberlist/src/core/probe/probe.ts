@@ -100,8 +100,9 @@ class Probe extends AckHandler {
   }
 
   /**
-   * Records that the target answered only over TCP. A single such probe suggests overload. After
-   * two in a row, we report that UDP is blocked.
+   * Records that the target answered only over TCP. A single such probe suggests overload. If it
+   * happens again before any probe of this member gets an ack over UDP, we report that UDP is
+   * blocked.
    */
   private noteTcpOnlyAnswer(): void {
     const { byStreamAlone, core, record } = this

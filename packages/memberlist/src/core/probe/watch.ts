@@ -93,8 +93,9 @@ export class Watch implements Task, WatchStream {
     // Read the incarnation before the check. A process that takes over the name during the check
     // has a higher incarnation, so it is not declared dead.
     const incarnation = members.incarnation(slot)
-    // The ping before we connected may have been slow, because the member was still starting up. So
-    // use the round-trip time of the last probe if that is shorter.
+    // The crash check needs the round-trip time to the member. We measured it when this watch
+    // began, but the member may have been slow then because it was still starting up. So use the
+    // time of the last probe if that is shorter.
     const roundTripMs = Math.min(this.roundTripMs, members.roundTripMs(slot) || this.roundTripMs)
     this.check = new CrashCheck(core, streams, slot, roundTripMs, (hasCrashed) => {
       if (hasCrashed && members.holds(slot, record.name) && this.isAllowed && !hasOldVoter(core)) {

@@ -24,8 +24,8 @@ const CHOICE_MS = 20
  */
 const STABLE_MS = 10_000
 /**
- * The backoff before reopening a crash-detection connection that was short-lived. Without it, a
- * proxy that closes every connection would cause a flood of new ones.
+ * The backoff before reopening a crash-detection connection, from the second short-lived connection
+ * in a row. Without it, a proxy that closes every connection would cause a flood of new ones.
  */
 const pauseMs = backoff(500, WATCH_RENEWAL_MS)
 /**
@@ -142,7 +142,7 @@ export class Watches implements Task {
   /**
    * Returns the slots of the members to watch for a crash: the member that follows us in name
    * order, and the members that follow us in the order of the names' hashes. A slot may occur
-   * twice.
+   * twice. Members that are dead, have left or fail `mayWatch` are skipped.
    */
   private choose(): number[] {
     const { members, self, selfRecord } = this.core

@@ -23,8 +23,8 @@ const MANY_MEMBERS = 16
  */
 const WINDOW_PAUSES = 4
 /**
- * The shortest pause before an extra push/pull, as a fraction of the push/pull interval (0.5 s on a
- * LAN).
+ * The shortest pause before an extra push/pull, as a fraction of `pushPullIntervalMs`. The pause is
+ * 0.5 s on a LAN.
  */
 const PAUSE_SHARE = 1 / 60
 /**
@@ -60,8 +60,8 @@ export class CatchUp {
   private windowEndsAt = LONG_AGO
   private hasGrownSinceRepeat = false
   /**
-   * The deadline for the reply to the running extra push/pull. While we wait for that reply, we
-   * schedule no other extra push/pull.
+   * The deadline for the reply to the extra push/pull that this class has started. The class
+   * schedules no further push/pull until the reply arrives or the deadline passes.
    */
   private answerDueAt = LONG_AGO
   private repeatedWith: string | undefined

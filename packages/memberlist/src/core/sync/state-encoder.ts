@@ -18,7 +18,8 @@ export interface StateContents {
   /** Asks the peer to leave out its user state. */
   readonly isMembersOnly?: boolean
   /**
-   * Selects the members to include. Default: all members, even those that are dead or have left.
+   * Selects the members to include, among those that may be sent at all (see `isIncluded`).
+   * Default: all of them, even members that are dead or have left.
    */
   readonly includes?: (slot: number, record: NodeRecord) => boolean
 }

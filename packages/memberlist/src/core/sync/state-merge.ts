@@ -32,8 +32,8 @@ export interface PeerEntry {
  *    like the member's own leave message. A dead or suspect entry only starts a suspicion of our
  *    own.
  *
- * Unless gossip is congested, we gossip every change that an entry makes, even while joining. That
- * is how the early members learn of the later ones.
+ * Unless gossip is congested, we gossip every change that the merge makes to our table, even while
+ * joining. That is how existing members learn of the members that joined after them.
  *
  * No entry is applied before all are verified. The table may change between two steps, which is
  * safe because each entry is compared with the table as it is at that moment.
@@ -156,9 +156,11 @@ export class StateMerge {
 
   /**
    * Whether this process has connected to itself. The reply to a join lists its sender, unless
-   * another process holds the sender's name. So if we are the only member listed, we take ourselves
-   * to be the sender. Other replies often omit their sender, so use the result only for a join.
-   * Read this only after `apply`.
+   * another process holds the sender's name. So if we are the only member listed, we assume that we
+   * are the sender.
+   *
+   * Read this only after `apply`, and only for a join. The reply to any other push/pull often omits
+   * its sender.
    */
   get isFromSelf(): boolean {
     const { nodes, node } = this

@@ -72,8 +72,9 @@ const NEVER = Number.POSITIVE_INFINITY
  * - Healing never merges clusters that Go would keep apart. A failed member's address may now
  *   belong to another cluster, so we first ping the member by name. Then we make a normal join,
  *   which the merge delegate on either side can refuse.
- * - The whole cluster, whatever its size, makes about one attempt per interval for each failed
- *   member, since each member tries with a probability of failed / alive.
+ * - The whole cluster, whatever its size, makes at most about one attempt per interval for each
+ *   failed member, since each member tries with a probability of failed / alive. Each member also
+ *   backs off after its own attempts, so a small cluster makes fewer.
  * - Members that start at the same time find each other, even if each first found only itself. A
  *   member that is alone retries after 1, 2 and 4 s, and then every 5 s. Each pause varies by ±50%,
  *   so that members that were refused together do not retry together.
@@ -133,10 +134,10 @@ export class Sync {
   }
 
   /**
-   * Schedules an extra push/pull, after a twelfth to a quarter of the usual interval. We need one
-   * when gossip is congested, or when `Admission` has had to drop a new member. Does nothing if a
-   * push/pull is due within that quarter anyway. The extra one omits the user state, which may be
-   * large and can wait for the regular push/pull.
+   * Schedules an extra push/pull, after a twelfth to a quarter of the setting `pushPullIntervalMs`.
+   * We need one when gossip is congested, or when `Admission` has had to drop a new member. Does
+   * nothing if a push/pull is due within that quarter anyway. The extra one omits the user state,
+   * which may be large and can wait for the regular push/pull.
    */
   hurry(): void {
     const { settings, random, now } = this.core
@@ -217,8 +218,8 @@ export class Sync {
   }
 
   /**
-   * Stops trying to reconnect to this failed member. Does nothing if its incarnation shows that it
-   * runs hearsay and not Go's memberlist.
+   * Stops trying to reconnect to a failed Go member that has left for good. Does nothing if the
+   * member's incarnation shows that it runs hearsay.
    */
   dismiss(name: string): void {
     const member = this.failed.get(name)
@@ -260,6 +261,7 @@ export class Sync {
 
   /**
    * Starts a push/pull with a random live member, preferably one that has answered a probe of ours.
+   * The application's `choosePartners` hook can override that choice.
    */
   pushPullWithRandomMember(isMembersOnly = false): void {
     const { members, self } = this.core

@@ -183,8 +183,8 @@ export class Members {
   }
 
   /**
-   * Adds a member as dead with incarnation 0, at a random place in the probe list. Returns its
-   * slot.
+   * Adds a member at a random place in the probe list, and returns its slot. The entry starts as
+   * dead with incarnation 0, until the caller sets the real state and incarnation.
    */
   add(record: NodeRecord, now: number): number {
     const slot = this.freeSlots.pop() ?? this.nextSlot++
