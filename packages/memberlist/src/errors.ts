@@ -33,7 +33,8 @@ export const errorCodes = [
   /** The operation timed out, or the caller's signal came from `AbortSignal.timeout` and fired. */
   'ERR_TIMEOUT',
   /**
-   * A message, a name or the metadata exceeds its size limit, or there are too many subscriptions.
+   * A message, the metadata, or a name such as a topic's exceeds its size limit, or there are too
+   * many subscriptions.
    */
   'ERR_TOO_LARGE',
   /** Too many operations are in progress. Try again later. */

@@ -24,7 +24,8 @@ export const limits = {
    */
   digestParts: 4_096,
   /**
-   * The maximum size of the user state in a push/pull. A larger state is rejected as `too-large`.
+   * The maximum size of the user state in a push/pull. A larger state from a peer is rejected as
+   * `too-large`. If our own state is larger, we warn and send an empty state.
    */
   userStateBytes: 20 * 1024 * 1024,
   /**
@@ -44,13 +45,14 @@ export const limits = {
    */
   streamBytes: 128 * 1024 * 1024,
   /**
-   * This many streams from the hosts of known members count as one towards `maxStreams`. The first
-   * few open streams count in full, whatever their host.
+   * Incoming streams from the hosts of known members share the slots of `maxStreams`, this many
+   * streams to a slot. The first few open streams each take a whole slot, whatever their host.
    */
   streamsPerPlace: 16,
   /**
-   * How many incoming streams the transport accepts on top of those that `maxStreams` allows. This
-   * leaves room for evicted streams that are still closing. Further streams are refused.
+   * How many incoming streams the transport accepts on top of those that `maxStreams` allows. When
+   * `maxStreams` is exceeded we close a stream, which takes time. This number leaves room for the
+   * streams that are still closing. Further streams are refused.
    */
   closingStreams: 1_024,
   /** The maximum number of concurrent incoming push/pulls. Further peers get an error reply. */
@@ -98,16 +100,16 @@ export const limits = {
   toldDirectly: 100,
   /**
    * If a member is declared dead before it had the usual time to refute, we send it the dead
-   * message repeatedly. This is the maximum number of such members at a time. Further dead messages
-   * are only gossiped.
+   * message repeatedly, provided that `crashWatch` is active. This is the maximum number of such
+   * members at a time. Further dead messages are only gossiped.
    */
   provisionalVerdicts: 64,
   /** How many `ping` calls may wait for an answer. Further calls fail with ERR_OVERLOAD. */
   pingsUnderWay: 4_096,
   /**
-   * The maximum number of unfinished user messages on streams to one member. The maximum for all
-   * members together is twice this number. While messages to other members use part of that total,
-   * one member may use only half of the rest. Further messages fail with ERR_OVERLOAD.
+   * The maximum number of unfinished user messages on streams to one member. All members together
+   * have twice this many slots, and one member may take only half of the slots that the others
+   * leave free. Further messages fail with ERR_OVERLOAD.
    */
   userStreams: 1_024,
   /**

@@ -16,8 +16,8 @@ const OUR_TURN_MS = 1_000
 /** If the periodic check runs this late, we assume that our thread was blocked. */
 const BLOCKED_MS = 100
 /**
- * A dial needs fewer event loop turns than this, including TLS and the link's handshake. A dial's
- * timeout restarts after our thread was blocked, and this number limits those restarts.
+ * Limits how often a dial's timeout restarts after our thread was blocked. Each event loop turn may
+ * be blocked, and a dial needs fewer turns than this, including TLS and the link's handshake.
  */
 const DIAL_STEPS = 7
 /**
@@ -340,9 +340,9 @@ export class Connector {
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {
-    // The peer's process may have sent `bye` while this connection was in its handshake. Do not
-    // open a link to it then. On `bye` we forgot which of its messages we have, so it would send
-    // its whole message log again.
+    // Do not open a link to a process that sent `bye` while this connection was in its handshake.
+    // Its `bye` made us forget which of its messages we have received. On a new link, it would
+    // therefore send its whole message log again.
     if (connection.instanceId === peer.departedInstanceId) {
       this.close(now, connection)
       return

@@ -16,9 +16,10 @@ import { decodeRuns, RUNS_TYPE, type Run } from './topics/codec.ts'
 //
 // frame     length u32 big-endian (of type and body) | type u8 | body
 //
-// Integers are unsigned varints in their shortest form, and text is preceded by its length. New fields
-// are added at the end of a body, and a reader ignores any bytes after the fields that it knows.
-// That does not work for a body that ends with a payload, which takes all the remaining bytes.
+// Integers are unsigned varints in their shortest form, except for a few one-byte fields such as
+// `version`. Text is preceded by its length. New fields are added at the end of a body, and a
+// reader ignores any bytes after the fields that it knows. That does not work for a body that ends
+// with a payload, which takes all the remaining bytes.
 
 /**
  * Why a link is closed. `protocol` means an invalid or unexpected frame, `limit` an exceeded limit.

@@ -33,7 +33,7 @@ export const linkLimits = {
   headersBytes: 8 * 1024,
   /**
    * A frame of more than twice this size is split into parts of this size, so that other frames can
-   * be sent between the parts.
+   * be sent between the parts. A `subscriptions` frame is never split.
    */
   partBytes: 64 * 1024,
   /**
@@ -42,8 +42,8 @@ export const linkLimits = {
    */
   windowBytes: 256 * 1024,
   /**
-   * How many large frames a link can carry at once, each in its own queue (a lane). All topics
-   * share one lane, to keep their order.
+   * How many large frames a link can carry at once in each direction. Each has its own queue (a
+   * lane). All topics share one lane, to keep their order.
    */
   lanes: 4,
   /**
@@ -114,7 +114,7 @@ export const linkLimits = {
   reportMs: 8_000,
   /**
    * How long we still wait for an unresponsive link to answer, once a replacement connection is
-   * ready.
+   * ready. The link's round-trip time is added, up to `probeAfterMs`.
    */
   replaceAfterMs: 150,
   /**
@@ -155,7 +155,8 @@ export const linkLimits = {
   lostMs: 1_000,
   /**
    * After a peer has failed, we wait this long before failing our pending requests to it, so that
-   * responses which have already arrived are read first.
+   * responses which have already arrived are read first. The link's round-trip time is added, up to
+   * `probeAfterMs`.
    */
   lastResponsesMs: 100,
   /** A one-way message waits this long for a link, and is then dropped. */
@@ -174,8 +175,9 @@ export const linkLimits = {
    */
   inFlightBytes: 64 * 1024 * 1024,
   /**
-   * A publish completes once its messages are written to every peer's connection. It waits at most
-   * this long for a slow or unreachable peer.
+   * A publish completes once its messages are written to every peer's connection, and no peer
+   * reports that its application is behind. It waits at most this long for a slow or unreachable
+   * peer.
    */
   holdUpMs: 1_000,
   /**

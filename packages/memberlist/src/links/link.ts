@@ -34,8 +34,9 @@ export class Peer {
   /** Whether the peer has left a dial or a probe unanswered for `overdueMs`. */
   isOverdue = false
   /**
-   * Whether the last link ended because the peer closed it, or because we called `Connector.close`.
-   * This is reset when the peer answers again.
+   * Whether the last link ended because its connection closed unexpectedly, or because we called
+   * `Connector.close`. A `bye` from the peer does not count. This is reset when the peer answers
+   * again.
    */
   hasHungUp = false
   /** How many stalled links to the peer were replaced recently, and when the last one was. */
@@ -127,8 +128,8 @@ export class Link {
   /** The id of the process at the other end. */
   readonly instanceId: string
   /**
-   * How long the peer took to answer the handshake. This is an upper bound for a frame's travel
-   * time.
+   * How long the peer took to answer the handshake. We assume that a frame takes no longer than
+   * this to arrive.
    */
   roundTripMs: number
   readonly openedAt: number
@@ -259,9 +260,10 @@ export class Link {
   }
 
   /**
-   * Whether the link keeps messages in order across topics. For example, the peer has received a
-   * message on topic A, and then subscribes to topic B. We then skip B's messages that are older
-   * than that message. A peer before version 5 expects to get them, even out of order.
+   * Whether the link keeps messages in order across topics. Suppose that the peer receives a
+   * message on topic A, and then subscribes to topic B. To keep the order, we skip the messages on
+   * B that were published before the one on A. A peer before version 5 expects to get them, even
+   * out of order.
    */
   get keepsOrder(): boolean {
     return this.version >= 5

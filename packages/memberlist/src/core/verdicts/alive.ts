@@ -220,8 +220,8 @@ function isSelfReported(record: NodeRecord, source: Source): boolean {
 
 /**
  * Whether to believe the new incarnation in an alive message about a known member. We believe an
- * implausibly high incarnation only if it came over TCP from the host that the message names.
- * Otherwise we reject the message, and schedule a direct check with that member.
+ * implausibly high incarnation only if it came over TCP from the member's host, as given in the
+ * message. Otherwise we reject the message, and schedule a direct check with that member.
  */
 function isCredible(
   core: Core,

@@ -88,8 +88,8 @@ export function isCurrent(core: Core, slot: number, incarnation: number, source:
 }
 
 /**
- * Gossips our alive message again when an accusation that we already refuted arrives, since some
- * member has missed the refutation. Go does not do this.
+ * Handles an accusation that we have already refuted. Some member has missed the refutation, so we
+ * gossip our alive message again, unless it is still queued or we are leaving. Go does not do this.
  */
 function refuteAgain(core: Core): void {
   if (core.rules.beyondGo && !core.leaving && !core.membership.has(core.selfRecord.name)) {

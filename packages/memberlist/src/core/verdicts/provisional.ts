@@ -17,9 +17,9 @@ import { ALIVE, DEAD } from '../table/state.ts'
 const REPEAT_MS = 250
 
 /**
- * Returns how long a failure would be provisional if we declared this member dead now. A member can
- * be declared dead early, as after a detected crash. Its failure is then provisional until normal
- * probing and suspicion could have reached the same result.
+ * A member can be declared dead early, as after a detected crash. Its failure is then provisional
+ * until normal probing and suspicion could have reached the same result. This function returns how
+ * long that would take if we declared the member dead now.
  *
  * We compute the time from our own table. The dead message cannot carry it, because Go members drop
  * unknown fields when they forward a message.

@@ -17,7 +17,8 @@ import { Suspicion } from './suspicion.ts'
  * Handles a suspect message, or our own suspicion of a member (Go: `suspectNode`).
  *
  * - A message that is outdated, or about a member that is already gone, is ignored.
- * - If the member is already suspected, a new accuser shortens the timeout, and we gossip that.
+ * - If the member is already suspected, the first few new accusers each shorten the timeout, and we
+ *   gossip their messages.
  * - A message about us is refuted.
  * - Otherwise a suspicion starts, and we gossip the message.
  *
@@ -81,8 +82,8 @@ function startSuspicion(core: Core, slot: number, incarnation: number, from: Spa
 
 /**
  * Sends a suspect message straight to the suspected member, so that it can refute at once. With
- * `ping`, the packet also carries a ping with that sequence number. Returns false if the packet
- * could not be built or sent.
+ * `ping`, the packet starts with a ping with that sequence number, and the suspect message follows
+ * only if it fits. Returns false if the packet could not be built or sent.
  */
 export function accuse(
   core: Core,
@@ -101,9 +102,9 @@ export function accuse(
 }
 
 /**
- * Resends the suspect message to the members that we were the first to suspect, at most
- * `limits.accusationsAgain` of them, so that they can refute in time even if gossip missed them.
- * The engine calls this in every probe interval. Go has no equivalent.
+ * Resends the suspect message to the members that we were the first to suspect, so that they can
+ * refute in time even if gossip missed them. The engine calls this in every probe interval, and
+ * each call sends at most `limits.accusationsAgain` messages. Go has no equivalent.
  *
  * We keep resending even after another member has confirmed the suspicion. That member may only
  * have copied our suspicion in a push/pull, so its confirmation does not prove a failure.

@@ -15,7 +15,8 @@ export class Suspicion {
   readonly minMs: number
   readonly maxMs: number
   /**
-   * When the suspicion started, in monotonic ms. A pause of this process moves the time forward.
+   * When the suspicion started, in monotonic ms. After a pause of this process, we move the start
+   * later, so that the pause does not count towards the timeout.
    */
   startedAt: number
   private readonly accusers: Uint8Array[]
