@@ -20,7 +20,8 @@ export function reasonOf(error: unknown): string {
 }
 
 /**
- * Returns only the error's stack, since other properties may hold a request with its credentials.
+ * Returns the error's stack. We avoid printing the whole error, because its other properties may
+ * hold a request with credentials. A value without a stack is described by `reasonOf`.
  */
 function detailOf(error: unknown): string {
   return (error as Partial<Error> | null)?.stack ?? reasonOf(error)

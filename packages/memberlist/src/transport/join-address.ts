@@ -5,8 +5,9 @@ import { canonicalHost } from './address.ts'
 /** The parts of an address to join. */
 export interface JoinAddress {
   /**
-   * The member's name, if one was given. As in Go, an ordinary join does not check that the peer
-   * has it. Only saved addresses are checked by name (see `MemberlistInternals.restore`).
+   * The member's name, if one was given. As in Go, an ordinary join does not compare it with the
+   * peer's real name. The name is checked only if the address was saved before a restart (see
+   * `MemberlistInternals.restore`).
    */
   readonly name: string | undefined
   readonly host: string
@@ -22,6 +23,7 @@ export interface JoinAddress {
  *     [name "/"] "[" host "]" [":" port]    for IPv6, but any host is allowed, as in Go
  *     [name "/"] IPv6                   without brackets there is no room for a port
  *     [name "/"] "_" service "._tcp." domain    the port comes from the SRV record
+ *     [name "/"] "_" service "._udp." domain    likewise
  *
  * @throws MemberlistError ERR_ADDRESS
  */

@@ -19,8 +19,8 @@ export type PacketFate = 'lost' | number
 
 export interface MemoryNetworkOptions {
   /**
-   * Decides whether each packet is lost, or how long it is delayed. It can be changed at any time.
-   * Default: no delay, so packets are delivered in order.
+   * Decides whether each packet is lost, or how long it is delayed. To change this later, assign to
+   * the network's `packetFate` property. Default: no delay, so packets are delivered in order.
    */
   readonly packetFate?:
     | ((from: Endpoint, to: Endpoint, bytes: Uint8Array) => PacketFate)

@@ -2,8 +2,8 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
 /**
- * Closes a connection with a TCP reset, because the sender would take a normal close as
- * confirmation that its message was read.
+ * Aborts an incoming connection with a TCP reset. The peer would mistake a normal close for a
+ * confirmation that we have read its message.
  */
 export function reset(socket: Duplex & Partial<Pick<Socket, 'resetAndDestroy'>>): void {
   try {

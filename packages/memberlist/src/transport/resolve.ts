@@ -69,7 +69,8 @@ async function resolveParsed(
     else {
       const addresses = await resolver.addresses(host, signal).catch(async (error: unknown) => {
         // Amazon ECS publishes SRV records under an ordinary host name that has no A or AAAA
-        // records, so try SRV if the name is unknown.
+        // records. So we try SRV for an unknown name, provided that it has a dot and was given
+        // without a port.
         const mayBeService = host.includes('.') && text.endsWith(host) && isUnknownName(error)
         if (mayBeService) await resolveService(found, host, resolver, signal).catch(() => undefined)
         if (found.size === 0) throw error
@@ -101,10 +102,12 @@ function collect(found: Map<string, Endpoint>, addresses: readonly string[], por
 }
 
 /**
- * Finds all addresses of all hosts of a service, with the port of each record. RFC 2782 chooses
- * among hosts of the same priority at random, to spread load. We join all of them, so the order
- * only decides who is asked first: lower priority, then higher weight. A host that does not resolve
- * is skipped, unless there is no other.
+ * Finds the addresses of every host in a service's SRV records, and pairs them with the record's
+ * port. Hosts that do not resolve are skipped. If no address is found, the first lookup error is
+ * thrown.
+ *
+ * Hosts are sorted by lowest priority number, then by highest weight. RFC 2782 picks hosts at
+ * random to spread load. We do not need that, because we join every host.
  */
 async function resolveService(
   found: Map<string, Endpoint>,

@@ -25,8 +25,8 @@ export interface Transport extends AsyncDisposable {
   readonly reportsCrashes?: boolean | undefined
 
   /**
-   * Delivers packets and streams to this handler from now on. Called once. Packets that arrived
-   * earlier are dropped, and streams are refused.
+   * Delivers packets and streams to this handler from now on. Called once. Until then, the
+   * transport drops incoming packets and refuses incoming streams.
    */
   start(handler: TransportHandler): void
 
@@ -50,7 +50,8 @@ export interface Transport extends AsyncDisposable {
   /**
    * Reads the packets that are waiting in the socket. Resolves when all packets that arrived before
    * the call were passed to the handler. It may resolve earlier while the socket is flooded. The
-   * member calls this when a timer fires late, because an ack that seems overdue may only be unread.
+   * member calls this when a timer fires late, because an ack that seems overdue may already be
+   * waiting in the socket.
    */
   drain(): Promise<void>
 }

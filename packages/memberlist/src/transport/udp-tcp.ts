@@ -21,9 +21,9 @@ export interface UdpTcpOptions {
   /** The port to bind. With 0, the transport picks a port that is free for both UDP and TCP. */
   readonly port: number
   /**
-   * How many streams peers may have open. Further ones are closed at once. Default 5,120.
-   * `Memberlist` has its own `maxStreams` setting, which is lower by default. At that limit, it
-   * chooses which stream to close.
+   * How many incoming streams may be open. Further streams are closed at once. Default 5,120.
+   * `Memberlist` has a separate `maxStreams` setting, which is lower by default. When that setting
+   * is exceeded, the member chooses which stream to close.
    */
   readonly maxStreams?: number | undefined
   /** The deadline that each stream starts with. Default 10,000 (Go's LAN `TCPTimeout`). */

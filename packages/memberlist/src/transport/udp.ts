@@ -9,7 +9,8 @@ import { systemCode } from './errors.ts'
 import type { Endpoint, TransportHandler } from './transport.ts'
 
 /**
- * The largest UDP payload: 65,535 minus the IPv4 and UDP headers. We ignore IPv6's extra 20 bytes.
+ * The largest UDP payload: 65,535 minus the IPv4 and UDP headers. IPv6 would allow 20 bytes more,
+ * but we use the same limit for both.
  */
 export const MAX_UDP_PACKET_BYTES = 65_507
 
@@ -26,8 +27,8 @@ const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 const MAX_RECEIVE_ERRORS = 100
 
 /**
- * To save time, `send` usually does not check the size of the send queue, and often passes no error
- * callback. It always does both for one packet in this many.
+ * `send` checks the size of the send queue and passes an error callback at least once per this many
+ * packets. For the packets in between, it may skip both to save time.
  */
 const SAMPLE = 64
 
@@ -186,7 +187,8 @@ export class PacketSocket {
   }
 
   /**
-   * Yields to the event loop until a turn brings no packet. The first turn does not count, because
+   * Lets the socket deliver its waiting packets. Yields to the event loop until a turn brings no
+   * packet, but at most `MAX_DRAIN_TURNS` times. An empty first turn does not end the wait, because
    * the loop may already have polled this socket when `drain` was called.
    */
   async drain(): Promise<void> {
@@ -252,7 +254,7 @@ function growSendBuffer(socket: Socket): void {
   try {
     socket.setSendBufferSize(Math.max(socket.getSendBufferSize(), SEND_BUFFER_BYTES))
   } catch {
-    // Keep the default buffer, which is large enough for gossip. A packet that exceeds it is
-    // counted as a send failure.
+    // Keep the default send buffer, which is large enough for gossip. A packet that is larger than
+    // the buffer cannot be sent, and is counted as a send failure.
   }
 }

@@ -11,7 +11,9 @@ import type { Writer } from './writer.ts'
 //   Meta         bytes    the application's metadata, or nil
 //   Node         str
 //   Port         u16      0 for the receiver's own bind port
-//   Vsn          bytes    pmin pmax pcur dmin dmax dcur; fewer than six are checked, but not used
+//   Vsn          bytes    the minimum, maximum and current protocol version, then the same three
+//                         for the delegate. With three to five bytes, the protocol range is still
+//                         validated, but no versions are stored.
 //
 // A member's entry in a push/pull is the same map, with Name instead of Node, and after Port:
 //   State        int      0 alive, 1 suspect, 2 dead, 3 left

@@ -266,7 +266,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads a count of items. Fails if the rest of the input is too short for `leastBytes` per item.
+   * Reads a count of items, each of which needs at least `leastBytes`. Fails if that many items
+   * cannot fit into the unread input. The count's own bytes are included in that input.
    */
   count(leastBytes: number): number {
     return this.uint(Math.floor(this.left / leastBytes))

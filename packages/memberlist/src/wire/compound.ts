@@ -15,8 +15,8 @@ export const PART_OVERHEAD = 2
 /**
  * Iterates over the parts of a compound message. If the list of lengths is truncated, the whole
  * compound is rejected. If a part is truncated, the iteration ends there with 'truncated', and the
- * earlier parts are valid. Bytes after the last part are ignored. An empty part is an error of that
- * part only.
+ * earlier parts are valid. Bytes after the last part are ignored. An empty part does not end the
+ * iteration: the caller must reject that part.
  */
 export class CompoundCursor {
   bytes: Uint8Array = EMPTY

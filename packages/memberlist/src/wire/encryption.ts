@@ -35,8 +35,8 @@ function paddingLength(version: EncryptionVersion, length: number): number {
  * starts with its version, 0 or 1, but those are also the types of the two ping messages. So we
  * look further: a ping continues with a msgpack map, and an encrypted packet with a random nonce.
  *
- * About one nonce in 60 looks like the start of a ping. Its packet is still rejected, but as an
- * invalid ping, so the operator is not told about the missing key.
+ * About one encrypted packet in 60 has a nonce that looks like the start of a ping. Such a packet
+ * is rejected as an invalid ping, so the operator is not told about the missing key.
  */
 export function looksEncrypted(bytes: Uint8Array, start: number, end: number): boolean {
   if (bytes[start] > INDIRECT_PING || end - start < encryptedLength(1, 0)) return false
@@ -59,8 +59,8 @@ export function paddingFor(version: EncryptionVersion, length: number): Uint8Arr
 
 /**
  * A pool of random nonces, since generating 6,000 bytes costs about as much as generating 12. Each
- * nonce is used once. As in Go, nonces are random and not a counter, because the members share a
- * key.
+ * nonce is used once. As in Go, nonces are random. With counters, members that share a key would
+ * use the same nonces.
  */
 const nonces = new Uint8Array(512 * NONCE_LENGTH)
 let nextNonce = nonces.length

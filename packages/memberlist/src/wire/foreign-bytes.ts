@@ -10,8 +10,9 @@ export const SIGNATURE_LENGTH = 2
 const streamTypes: ReadonlySet<number> = new Set([PING, ACK, PUSH_PULL, USER, COMPRESS, ERR])
 
 /**
- * Whether these bytes, after any label, look like the start of a member's stream. Checking the type
- * byte is not enough: `ENCRYPT` is also a newline, and many protocols begin with a zero (`PING`).
+ * Whether these bytes look like the start of a memberlist stream. `start` must point past any
+ * label. The type byte alone is not enough to tell: `ENCRYPT` (10) is also the newline character,
+ * and many other protocols begin with 0, which is `PING`.
  */
 export function beginsLikeStream(bytes: Uint8Array, start: number, end: number): boolean {
   if (end - start < SIGNATURE_LENGTH) return false

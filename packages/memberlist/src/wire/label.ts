@@ -26,8 +26,8 @@ export function readLabel(bytes: Uint8Array): Uint8Array {
 export interface LabelExpectation {
   readonly label: Uint8Array
   /**
-   * Set if a proxy in front of us removes labels. Input must then have no label, and ours is
-   * assumed.
+   * Set if a proxy in front of us removes labels. Incoming packets and streams must then have no
+   * label. They are treated as if they had our label.
    */
   readonly skipInboundLabelCheck: boolean
 }

@@ -26,8 +26,8 @@ const LONG_PHRASE = 24
 const FIRST_CAPACITY = 4_096
 
 /**
- * Decompresses LZW data in slices. The output buffer starts small and doubles, so it never grows
- * beyond twice the actual output or beyond `maxOutputBytes`. Call `reset` to reuse the decoder.
+ * Decompresses LZW data in slices. The output buffer starts small and doubles when it is full, but
+ * does not grow beyond `maxOutputBytes`. Call `reset` to reuse the decoder with its buffer.
  */
 export class LzwDecoder {
   /** True once the end code was read; everything after it is ignored. */

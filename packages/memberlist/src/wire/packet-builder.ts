@@ -23,7 +23,7 @@ const MAX_MESSAGE_BYTES = 0xffff
 
 /**
  * The packet being built: room for headers, the added messages, then the message being written. The
- * buffer grows to at most twice the longest packet.
+ * buffer doubles when it is full, and never shrinks.
  */
 const body = new Writer(HEADROOM + 2048)
 const lengths = new Uint32Array(limits.compoundParts)
@@ -95,8 +95,8 @@ export class PacketBuilder {
   }
 
   /**
-   * Returns the finished packet, which the caller may keep. It must have at least one message. A
-   * single message is sent without a compound header.
+   * Returns the finished packet, which the caller may keep. At least one message must have been
+   * added. A single message is sent without a compound header.
    *
    * @param checksum whether to add a checksum, which peers understand from protocol version 5 on
    */

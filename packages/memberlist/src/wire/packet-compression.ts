@@ -70,8 +70,9 @@ const FRAME_LENGTH = 12
 
 const SLOTS_LOG2 = 13
 /**
- * Hash tables of the byte pairs and triples seen so far. Each slot has the number of the last call
- * (`run`) that set it, so the tables need no clearing between calls.
+ * Hash tables of the byte pairs and triples that `smallestCompressed` has seen in its input. Each
+ * slot holds the number (`run`) of the last call that set it. So the tables need clearing only when
+ * that number wraps around.
  */
 const pairs = new Uint16Array(1 << SLOTS_LOG2)
 const triples = new Uint16Array(1 << SLOTS_LOG2)
@@ -132,7 +133,8 @@ export function smallestCompressed(bytes: Uint8Array, start = 0, end = bytes.len
 }
 
 /**
- * A lower bound for the bits that this many codes take, including the clear code and the end code.
+ * A lower bound for the bits in an LZW stream with this many data codes. The result also counts the
+ * initial clear code and the end code.
  */
 function lzwBits(codes: number): number {
   const after = codes + 1

@@ -11,15 +11,15 @@ export interface PacketSecurity {
   /** The cluster's label, of at most 255 bytes. It is empty if there is none. */
   label: Uint8Array
   /**
-   * Set if a proxy in front of us removes labels. Input must then have no label, and ours is
-   * assumed.
+   * Set if a proxy in front of us removes labels. Incoming packets and streams must then have no
+   * label. They are treated as if they had our label.
    */
   skipInboundLabelCheck: boolean
   /** The gossip keys. If the keyring is undefined or empty, nothing is encrypted. */
   keyring: Keyring | undefined
   /**
-   * Whether to reject plaintext although we have a key. If false, input that we cannot decrypt is
-   * read as plaintext, unless it looks encrypted.
+   * Whether to reject plaintext when we have a key. If false, input that we cannot decrypt is read
+   * as plaintext, unless it looks encrypted.
    */
   verifyIncoming: boolean
   verifyOutgoing: boolean

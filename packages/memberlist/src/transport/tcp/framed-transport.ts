@@ -62,8 +62,9 @@ export class FramedTransport implements TcpTransport {
     const transport = new FramedTransport({ host, port }, streamSettings(options), framing, sockets)
     transport.local = { host, port: await listen(transport.server, host, port) }
     transport.server.on('error', () => transport.counters.acceptErrors++)
-    // Packet connections count their deadlines in ticks of this timer, not in clock time. A process
-    // that was blocked then does not time out all its peers at once.
+    // Timeouts of packet connections are counted in ticks of this timer, not in clock time. The
+    // timer does not tick while the event loop is blocked, so a long pause does not time out every
+    // connection at once.
     transport.ticker = setInterval(() => transport.tick(), 1_000).unref()
     return transport
   }

@@ -15,7 +15,8 @@ import { checkServerIdentity } from './server-identity.ts'
 
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true }
 /**
- * Alertmanager keeps idle connections open forever, so only keep-alive detects that its host died.
+ * Alertmanager keeps idle connections open forever, so we cannot time them out. TCP keep-alive lets
+ * us detect that the peer's machine has died.
  */
 const SERVER_OPTIONS = { ...SOCKET_OPTIONS, keepAlive: true, keepAliveInitialDelay: 60_000 }
 
