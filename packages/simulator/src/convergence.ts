@@ -35,7 +35,7 @@ export class AgreementWatch {
 
 /**
  * Whether the members in `live` agree. Each must list exactly this group as alive, and know every
- * member's current incarnation and record.
+ * member's current incarnation, address, metadata and versions.
  */
 function agreesIn(live: readonly SimulatedMember[]): boolean {
   // Compare the member counts first. That is cheap, and usually enough to find a disagreement.

@@ -23,8 +23,9 @@ export const deprecatedRules = [
 ] as const
 
 /**
- * @deprecated Use `beyondGo`. If a scenario sets every deprecated rule to false, `beyondGo` is
- * turned off. Any other combination has no effect.
+ * @deprecated Use `beyondGo`, the single switch for all our changes to Go's protocol. A scenario
+ * that sets all of these old switches to false turns `beyondGo` off. Any other combination has no
+ * effect.
  */
 type DeprecatedRules = { readonly [Name in (typeof deprecatedRules)[number]]?: boolean }
 

@@ -172,9 +172,9 @@ export interface CrashMeasure {
  * Counts how often a live member was declared failed. In the field names, `about` is the accused
  * member and `at` is the observer.
  *
- * A member is "disturbed" once it has forged messages or a step has chosen it for a fault. Such
- * faults are pauses, slowness, loss, partitions and jumps of its monotonic clock. All other members
- * are "healthy", even if the whole network loses packets.
+ * A member is "disturbed" once a step has chosen it for a fault. Such faults are pauses, slowness,
+ * loss, partitions, jumps of its monotonic clock, and forging messages. All other members are
+ * "healthy", even if the whole network loses packets.
  */
 export interface FalsePositives {
   aboutHealthyAtHealthy: number

@@ -204,8 +204,8 @@ export interface Scenario {
    */
   readonly livenessMs?: number
   /**
-   * How long the run continues after the faults end. A value below `livenessMs` has no effect.
-   * Default: `livenessMs`.
+   * How long the run continues after the faults end. It has no effect if it is below `livenessMs`.
+   * With a `livenessMs` of 0, the run always stops at `safetyMs`. Default: `livenessMs`.
    */
   readonly endsAfterMs?: number
   readonly checkers: 'all' | readonly CheckerName[]

@@ -60,7 +60,7 @@ export function stayed({ members }: Checked): SimulatedMember[] {
 
 /**
  * Whether a member has no way to find the cluster: it knows no peer, and none of its join addresses
- * leads to a running member.
+ * leads to a running member. Returns false if it is the only member in `live`.
  */
 function isStranded(member: SimulatedMember, live: readonly SimulatedMember[]): boolean {
   if (live.length === 1 || member.running.size > 1) return false

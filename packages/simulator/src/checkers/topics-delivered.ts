@@ -44,9 +44,10 @@ function problemWith(to: TopicRecord, from: TopicRecord, number: number): string
   if (number <= last) return `got message ${number} of ${from.name} after message ${last}`
   const missingAt = from.publishedAt[number - 2]
   if (missingAt < to.subscribedAt || hadGap(to, from, missingAt)) return undefined
-  // At first contact, a subscriber reports a gap only if the missed message is younger than the
-  // subscription. The publisher measures the message's age on its own clock. A jump of that clock
-  // can make the message look too old, so we do not demand a gap report then.
+  // With its first message from a publisher, a subscriber reports a gap only if the missed message
+  // was published after it subscribed. That is judged by the message's age on the publisher's
+  // clock. A jump of that clock can make the message look too old, so we do not demand a gap report
+  // then.
   if (last === 0 && missingAt <= from.jumpedAt) return undefined
   return `missed message ${number - 1} of ${from.name}, and no gap was reported`
 }

@@ -57,16 +57,17 @@ const MAX_BELIEFS = 100_000
 const MAX_MESSAGES = 40_000
 const MAX_FAULTS = 2_000
 /**
- * Packets are recorded from this long before the time of interest. If the caller chooses the member
- * to show, it also gives that time (default: 0). Otherwise it is the time at which a fault first
- * hits a member.
+ * Packet recording begins this long before the first fault that hits a member. If the caller
+ * chooses the member to show, recording instead begins this long before the caller's `fromMs`
+ * (default: 0).
  */
 const LEAD_MS = 1_000
 
 /**
- * Chooses the member that the timeline shows: the member that a checker named, the first that
- * crashed, or the one that was wrongly declared failed most often. If this returns undefined, the
- * recorder takes the first member that a fault hits.
+ * Chooses the member that the timeline shows. The first choice is a member at which a checker found
+ * a violation. Next comes the first member that crashed, and then the member that was wrongly
+ * declared failed most often. If this returns undefined, the recorder takes the first member that a
+ * fault hits.
  */
 export function subjectOf({ violations, measures }: RunResult): number | undefined {
   const named = violations.find(({ member }) => member >= 0)?.member

@@ -39,8 +39,8 @@ const CRASHES_KEPT = 1_000
 const CURVE_POINTS = 101
 
 /**
- * Summarizes a run. The traffic figures cover only the time until the faults end, since afterwards
- * the cluster is at rest.
+ * Summarizes a run. The traffic figures cover only the time until the faults end, so that the quiet
+ * time after the recovery does not dilute them.
  */
 export function summarize(result: RunResult, { safetyMs, steps }: Scenario): RunSummary {
   const { seed, hash, virtualMs, complete, violations, faults, measures } = result
@@ -82,8 +82,9 @@ function comesBack(step: Step): boolean {
 }
 
 /**
- * Whether a step can make members disagree about the membership. Convergence is reported only for
- * runs with such a step. A `crash` is excluded, because it has figures of its own.
+ * Whether a step can make members disagree about the membership. The convergence time is reported
+ * only for runs with such a step. A `crash` does not count, because crashes are measured by their
+ * detection times instead.
  */
 function divides({ do: what }: Step): boolean {
   return what !== 'broadcast' && what !== 'send' && what !== 'publish' && what !== 'crash'

@@ -13,9 +13,7 @@ import { explain } from './explain.ts'
 import { fileSchema, type ScenarioFile, type VariantFile, variantSchema } from './schema.ts'
 import { checkTogether } from './together.ts'
 
-/**
- * A scenario that cannot run. The message says where the problem is, and what the value must be.
- */
+/** The error for a scenario that cannot run. The message says what is wrong with it. */
 export class ScenarioError extends Error {
   override readonly name = 'ScenarioError'
 }

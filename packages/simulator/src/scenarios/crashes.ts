@@ -12,9 +12,9 @@ export const kill = namedScenario(
   'One process is killed, and its host lives on: how soon do all know?',
   20_000,
   ({ nodes }) => {
-    // Members detect a killed process when an idle connection to it closes, so wait until those
-    // connections are open. A member opens them after up to one probe interval, plus a millisecond
-    // for each member.
+    // To detect a killed process quickly, members keep idle connections to a few peers and wait for
+    // them to close. Delay the kill until those connections are open. A member opens them after up
+    // to one probe interval, plus a millisecond for each member.
     const from = 6_000 + nodes
     return { steps: [{ at: [from, from + 2_000], do: 'crash', who: { draw: 1 }, hostLives: true }] }
   },

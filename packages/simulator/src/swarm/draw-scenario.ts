@@ -71,10 +71,7 @@ function drawSettings(draws: Generator): Partial<Settings> {
   }
 }
 
-/**
- * Adds publishers to one run in four. Sometimes their messages are large enough to be split into
- * parts.
- */
+/** Adds publishers to one run in four. In a tenth of those runs, they publish large messages. */
 function drawPublishing(seed: number): Step[] {
   const draws = new Generator(seed, 'swarm with a topic')
   if (!draws.chance(0.25)) return []

@@ -8,8 +8,9 @@ export class PausedWork {
   /** The timers that expired during the pause and have not fired yet. */
   readonly timers: TimerEvent[] = []
   /**
-   * The sends that wait for the end of the pause. There are few, because during a pause only
-   * timeout handlers send anything.
+   * The sends that wait for the end of a pause that stops only network traffic. There are few,
+   * because such a pause holds back probes, gossip and incoming messages. Only timeout handlers
+   * still send.
    */
   readonly sends: (() => void)[] = []
 }

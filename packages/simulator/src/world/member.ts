@@ -93,8 +93,8 @@ export class SimulatedMember implements Effects {
   private readonly clockRate: number
   application: MemberApplication | undefined
   /**
-   * The key/value store's disk, which survives a crash. A process that restarts without the option
-   * `memory` gets an empty disk.
+   * The key/value store's disk. It survives a crash only if the scenario's step sets `memory:
+   * true`. Otherwise the next process gets an empty disk.
    */
   disk: Disk | undefined
   /**
@@ -116,8 +116,8 @@ export class SimulatedMember implements Effects {
   refuses = false
   watches: SimulatedWatches | undefined
   /**
-   * Whether a step has chosen this member for a fault (a pause, slowness, loss, a partition or a
-   * jump of its monotonic clock), or it has forged messages.
+   * Whether a step has chosen this member for a fault: a pause, slowness, loss, a partition, a jump
+   * of its monotonic clock, or forging messages.
    */
   isDisturbed = false
   /** Whether a hostile member has forged messages about this member. */
@@ -359,7 +359,7 @@ export class SimulatedMember implements Effects {
 
   /**
    * Runs a function now or, if the process is paused, when it resumes. The function never runs if
-   * the process exits first.
+   * the process exits first, or if the paused process's queue is full (`ACCEPT_QUEUE`).
    */
   whenAwake(run: () => void): void {
     if (this.engine === undefined) return
@@ -375,11 +375,13 @@ export class SimulatedMember implements Effects {
   }
 
   /**
-   * Ends a pause, and handles the overdue timers as a real `Memberlist` does (see `judgeLateness`).
+   * Ends a pause. If the whole process was paused, this handles the overdue timers as a real
+   * `Memberlist` does (see `judgeLateness`).
    *
-   * An ack may have arrived during the pause, so the sockets are read first unless the timers are
-   * only slightly late. After a long pause, the engine is also told about the stall before the
-   * timers fire. With Go's rules, the timers always fire first.
+   * An ack may have arrived during such a pause, so the sockets are read before the timers fire,
+   * unless the timers are only slightly late. After a long pause, the engine is also told about the
+   * stall before they fire. If the scenario simulates Go's memberlist (`beyondGo: false`), the
+   * timers fire first, however late they are.
    */
   wake(): void {
     if (!this.isPaused || this.engine === undefined) return

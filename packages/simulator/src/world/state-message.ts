@@ -101,8 +101,9 @@ export class StateMessage implements StreamContent {
   isKnownTo({ running }: { readonly running: Engine }): boolean {
     if (this.size <= SMALL_TABLE || !this.isAllAlive) return false
     const { isAllAlive, isQuiet } = tableOf(running)
-    // The receiver must also have no membership gossip queued. Otherwise even a merge of equal
-    // tables has an effect: the receiver can learn that some of its gossip has already spread.
+    // Skip the merge only if the receiver has no membership gossip queued. Otherwise even equal
+    // tables can have an effect: a member may send a queued update fewer times once it sees that a
+    // peer already has it.
     return isAllAlive && isQuiet && this.digest === digestOf(running)
   }
 }
