@@ -41,8 +41,8 @@ export interface NodeOptions {
   readonly transport: Transport
   readonly advertise: Endpoint
   /**
-   * Whether the advertised address was chosen automatically, so that the member may switch to
-   * another address of this machine.
+   * True if the advertised address was chosen automatically. The member may then switch to another
+   * address of this machine.
    */
   readonly isAddressAutomatic: boolean
   readonly isAddressGiven: boolean
@@ -289,8 +289,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   private stream(stream: StreamConnection): void {
-    // After shutdown, let the stream time out, which resets it. The sender could mistake a normal
-    // close for confirmation of its message.
+    // Reset a stream that arrives after shutdown, by making it time out at once. If we closed it
+    // normally, the sender could take that as confirmation that we had received its message.
     if (this.isClosed) stream.deadline(0)
     else void this.exchanges.serve(stream)
   }
@@ -385,8 +385,9 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   /**
-   * Whether the member answers a UDP ping. If it does not, a failed push/pull needs no warning,
-   * because the member has probably crashed and the `fail` event will report that.
+   * Whether the member answers a ping, which normally goes over UDP. If it does not, a failed
+   * push/pull needs no warning, because the member has probably crashed and the `fail` event will
+   * report that.
    */
   private async answers(record: NodeRecord): Promise<boolean> {
     if (this.isClosed) return false

@@ -15,8 +15,9 @@ export class StreamCounters {
   accepted = 0
   opened = 0
   /**
-   * The number of failed streams, including attempts to reach a member that is down. A failure to
-   * send a packet over TCP, when UDP is blocked, is not counted.
+   * The number of failed streams, including attempts to reach a member that is down. Two kinds of
+   * outgoing streams are not counted: crash watches, and packets sent over TCP because UDP is
+   * blocked.
    */
   failed = 0
   /** The number of push/pulls that could not reach a member which does answer over UDP. */

@@ -25,8 +25,9 @@ type Interfaces = ReturnType<typeof networkInterfaces>
 /**
  * Chooses the address to advertise if the user gave none. This is normally the bound address. If
  * that is a wildcard, we pick one of this machine's addresses. We prefer private to public
- * addresses, and then IPv4 to IPv6. A container bridge is the last resort. Returns undefined if
- * there are only loopback and link-local addresses.
+ * addresses, and then IPv4 to IPv6. A container bridge is the last resort. Loopback and link-local
+ * addresses never qualify, and IPv6 addresses qualify only if we are bound to `::`. Returns
+ * undefined if no address qualifies.
  *
  * Go accepts only private IPv4 addresses and fails if there is none. When bound to `::`, it
  * advertises `::`.
@@ -61,9 +62,9 @@ export function localHosts(): (host: string) => boolean {
 const MAX_ROUTES = 16
 
 /**
- * Chooses the local address that the peers can reach. A list of peers often includes this machine,
- * and then shows which address the others use for it. Otherwise we ask the system which source
- * address it would use to reach them. Returns undefined if neither method finds an address.
+ * Chooses a local address that the peers can reach. If `peers` includes an address of this machine,
+ * the others presumably use that address, so we prefer it. Otherwise we ask the system which source
+ * address it would use to reach the peers. Returns undefined if neither method finds an address.
  *
  * @param current the address advertised so far, which is kept unless another is better
  */

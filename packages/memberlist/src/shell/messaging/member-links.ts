@@ -182,8 +182,8 @@ function answerTo(
 }
 
 /**
- * Whether the data is bytes or one valid JSON value, and warns if not. Text is batched into one
- * JSON array with other requests, so invalid JSON would corrupt the whole batch.
+ * Returns whether the data is bytes or one valid JSON value, and warns if it is neither. Text is
+ * batched into one JSON array with other requests, so invalid JSON would corrupt the whole batch.
  */
 function isSendable(data: unknown, call: string, list: Memberlist): boolean {
   if (data instanceof Uint8Array || /array$/i.test(kindOf(data))) return true

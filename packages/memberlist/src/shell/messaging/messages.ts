@@ -75,8 +75,8 @@ export class Messages {
   }
 
   /**
-   * Warns about dropped broadcasts. Go's `checkBroadcastQueueDepth` polls the queue, but our queue
-   * can only overflow during a broadcast, so we check then.
+   * Warns about dropped broadcasts. Go's `checkBroadcastQueueDepth` polls the queue. We check when
+   * a broadcast is added instead, because only then can the queue overflow.
    */
   private warnOfFullQueue(now: number): void {
     const { settings } = this.node.prepared

@@ -62,8 +62,8 @@ export class Tunnel {
   /** The protocol that delivered the packet which the engine is currently handling. */
   private arrivedBy: 'udp' | 'tcp' | undefined
   /**
-   * Set while `echo` sends its ping. The ping then goes over UDP, even to a member whose packets
-   * normally go over TCP. This callback also receives the packet.
+   * Set while `echo` sends its ping, to force that ping over UDP even if the member's packets
+   * normally go over TCP. `send` calls this function with the ping packet.
    */
   private divert: ((packet: Uint8Array) => void) | undefined
 
@@ -169,9 +169,9 @@ export class Tunnel {
   /**
    * Whether UDP may be blocked altogether, so that packets to any member should also go over TCP.
    *
-   * The sign is that no datagram has arrived for a while. Normally we ignore that sign, and let
-   * probes find out which members need TCP. We heed it once some member needs TCP. We also heed it
-   * while leaving or checking for a name conflict, when there is no time for a probe.
+   * We suspect this when no datagram has arrived for a while, and some member already needs TCP.
+   * While no member needs TCP, we normally let probes detect blocked UDP. But there is no time for
+   * a probe while we leave or check for a name conflict, so the lack of datagrams is then enough.
    */
   private isUdpInDoubt(): boolean {
     const { clock, engine, delegate } = this.parts

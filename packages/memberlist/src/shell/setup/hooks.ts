@@ -55,7 +55,7 @@ export function engineHooks(parts: Parts): Hooks {
     ...(delegate.alive && { judgeAlive }),
     ...(delegate.choosePartners && { choosePartners: partnerHook(parts) }),
     // An oversized payload is left out of the ack. Otherwise the ack would not fit into a packet,
-    // and the other members would declare us dead.
+    // and the other members' UDP pings to us would go unanswered.
     ackPayload: () =>
       warnings.guarded(
         'ackPayload',

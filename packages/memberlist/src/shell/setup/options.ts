@@ -87,7 +87,7 @@ export interface BindOptions {
   readonly host?: string | undefined
   /**
    * The port for both UDP and TCP. With 0, the system picks a free one. Default: the first free
-   * port from 7946 upwards.
+   * port from 7946 upwards, or any free port if 64 in a row are in use.
    */
   readonly port?: number | undefined
 }
@@ -112,7 +112,7 @@ export interface CreateOptions extends Optional<Settings> {
   readonly name?: string | undefined
   /**
    * The IP address and port to listen on. Default: all IPv4 addresses, and the first free port from
-   * 7946 upwards.
+   * 7946 upwards. If `advertise.host` is an IPv6 address, the default host is `::`.
    */
   readonly bind?: BindOptions | undefined
   /**

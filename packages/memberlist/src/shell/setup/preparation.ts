@@ -42,7 +42,7 @@ export interface Prepared extends Checked {
 export const DEFAULT_PORT = 7946
 
 /**
- * Checks everything that can be checked before a socket is opened.
+ * Validates the options before any socket is opened.
  * @throws MemberlistError ERR_CONFIG, ERR_KEY, ERR_ADDRESS or ERR_TOO_LARGE if an option is invalid
  */
 export function prepare(options: CreateOptions): Checked {

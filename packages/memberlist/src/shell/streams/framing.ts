@@ -18,8 +18,8 @@ import { refusalSentences } from '../events/warnings.ts'
 /** How many bytes are compressed and encrypted at a time: a few milliseconds of work. */
 const SLICE_BYTES = 128 * 1024
 /**
- * How many bytes are decoded at a time. A small message is usually decoded in one go. In that case,
- * we reserve no extra memory for decompressing it.
+ * How many bytes are decoded in one step. Memory is reserved between steps, so a small message that
+ * is decompressed within one step gets no extra reservation.
  */
 const READ_BYTES = 64 * 1024
 
@@ -52,7 +52,8 @@ function takeTurn(clock: Clock): Promise<void> {
 }
 
 /**
- * Encodes and writes one message. Resolves with the bytes written, once the socket accepts them.
+ * Encodes and writes one message. Resolves with the number of bytes written, once the socket has
+ * accepted them.
  */
 export async function writeMessage(
   clock: Clock,

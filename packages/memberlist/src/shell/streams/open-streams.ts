@@ -2,8 +2,9 @@ import type { Clock } from '../../clock.ts'
 import type { StreamConnection } from '../../transport/transport.ts'
 
 /**
- * Limits how often we extend a stream's deadline. With a timeout of 10 s, extensions are at least
- * 100 ms apart. Resetting every timer after every message would cost a third more CPU.
+ * Limits how often a stream's deadline is extended. With a timeout of 10 s, extensions are at least
+ * 100 ms apart. Extending the deadlines of all waiting streams after each message would cost a
+ * third more CPU.
  */
 const EXTENSIONS_PER_TIMEOUT = 100
 

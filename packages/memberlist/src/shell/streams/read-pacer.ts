@@ -10,8 +10,8 @@ const ROOM_POLL_MS = 20
 const POLLED_STREAMS = 256
 const READS_PER_HOST = 4
 /**
- * Small requests are normally read at once. If more streams than this are open, they wait in a
- * queue for their host. Large requests always go through such a queue.
+ * While more than this many streams are open, small requests wait in a queue for their host.
+ * Otherwise they are read at once. Large requests are always queued.
  */
 const MANY_STREAMS = 32
 const LARGE_BYTES = 64 * 1024

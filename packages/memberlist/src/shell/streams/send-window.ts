@@ -8,9 +8,9 @@ import { isPeerFull } from './framing.ts'
  */
 const MIN_STREAMS = 12
 /**
- * Gives large messages fewer concurrent streams. For example, a message of 4 MiB starts only while
- * fewer than four streams to the peer are open. This is no cap on the total, because those streams
- * may carry larger messages.
+ * Limits the concurrent streams for large messages. For example, a message of 4 MiB starts only
+ * while fewer than four streams to the peer are open. The total in flight can still exceed this
+ * value, because the open streams may carry larger messages.
  */
 const MAX_OPEN_BYTES = 16 * 1024 * 1024
 /**
@@ -38,9 +38,10 @@ export class SendWindow {
   private streams = MIN_STREAMS
   private narrowUntil = 0
   /**
-   * Shows whether messages to the peer are piling up. It rises when the number of unfinished
-   * messages reaches a new peak, and when a full queue refuses a message. It never decreases. A
-   * finished stream widens the window only if this value rose while that stream ran.
+   * Shows whether messages to the peer are piling up. The value is raised to the number of
+   * unfinished messages whenever that number is higher. It also rises by one when a full queue
+   * refuses a message, and never decreases. A finished stream widens the window only if this value
+   * rose while that stream ran.
    */
   private demand = 0
   /** The round-trip time, estimated as the shortest time that connecting has taken. */
@@ -48,9 +49,10 @@ export class SendWindow {
 
   constructor(clock: Clock, timeoutMs: number) {
     this.clock = clock
-    // The peer closes a stream that it cannot read in time, so the window must shrink before
-    // streams time out. We react long before the timeout, because the window can double before any
-    // stream slows down.
+    // The window must shrink before streams time out, because the peer closes a stream that it
+    // cannot read in time. Each successful stream may widen the window by one, so the window can
+    // double before we see a slow stream. A stream therefore counts as slow long before its
+    // timeout.
     this.slowMs = timeoutMs / 3
   }
 
@@ -89,9 +91,9 @@ export class SendWindow {
   }
 
   /**
-   * Starts timing a connection attempt, and returns the function to call once it has connected. A
-   * busy event loop reports the connection late, which would make the peer look distant. So the
-   * timing starts only after the loop has had one chance to report it.
+   * Starts timing a connection attempt, and returns the function to call once it has connected. The
+   * timing starts only after the event loop has polled for I/O once. Otherwise a busy event loop
+   * would add its own delay, and a nearby peer would look distant.
    */
   private timeDial(): () => void {
     const { clock } = this

@@ -8,9 +8,9 @@ const SMALL_BYTES = 512 * 1024
 const IDLE_MS = 1_000
 
 /**
- * The first few incoming streams each take a whole slot of `maxStreams`. Further streams share
- * slots if they come from a known member's host. Looking up the host may scan the whole member
- * list, which is not worth it for so few streams.
+ * Until this many slots of `maxStreams` are in use, each incoming stream takes a whole slot. After
+ * that, streams from a known member's host share slots. While few streams are open, this avoids the
+ * host lookup, which may scan the whole member list.
  */
 const FEW_STREAMS = 4
 
@@ -37,6 +37,7 @@ export interface LimitedStream {
 
 /**
  * Describes an eviction: the exhausted resource, the evicted stream's host, and that host's usage.
+ * If a new stream is itself evicted for lack of slots, `amount` is 1.
  */
 export interface Shortage {
   readonly of: 'places' | 'bytes'
@@ -58,9 +59,9 @@ export interface Shortage {
  *   a large memory reservation   evicts a stream of a host that uses more memory, or an idle stream
  *                                of a host that uses as much. If there is no such stream, it waits
  *
- * An incoming stream normally occupies one slot, but a known member's host may fit several streams
- * into one. Go's memberlist needs this room, because it opens all streams of a burst before it
- * writes to any. It would not notice that we had closed one.
+ * An incoming stream normally occupies one slot, but streams from a known member's host may share a
+ * slot. This protects bursts from Go's memberlist, which opens all streams before it writes to any.
+ * If we evicted one of those streams, the Go sender would not notice that its message was lost.
  */
 export class StreamLimiter {
   /** The open streams, longest idle first. `maxStreams` limits the incoming streams among them. */
@@ -122,9 +123,8 @@ export class StreamLimiter {
   }
 
   /**
-   * Reserves a total of `bytes` for the stream. Returns false if there is no room yet. Call it
-   * again whenever the stream makes progress, because a stream without recent calls is treated as
-   * idle.
+   * Sets the stream's memory reservation to `bytes`. Returns false if there is no room yet. Call it
+   * again whenever the stream makes progress, or the stream will count as idle.
    */
   reserve(limited: LimitedStream, bytes: number): boolean {
     if (limited.isEvicted) return false

@@ -27,8 +27,8 @@ interface Peer {
  *
  * A message may have to wait for earlier ones, in our queue or on an open stream. Its timeout
  * (`tcpTimeoutMs`) restarts when the peer finishes an earlier message. So a slow peer causes no
- * errors while it keeps reading. Later messages do not restart the timeout, so they cannot keep a
- * stuck stream open.
+ * timeouts while it keeps finishing messages. Later messages do not restart the timeout, so they
+ * cannot keep a stuck stream open.
  */
 export class UserStreams {
   /** The unfinished messages that had to wait for their turn. */
@@ -59,8 +59,8 @@ export class UserStreams {
       streams: new OpenStreams(clock, settings.tcpTimeoutMs),
     }
     const unfinished = this.queues.sizeOf(address)
-    // All peers share the queue slots. One peer may take only half of the slots that the others
-    // leave free, so a burst to that peer cannot crowd them out.
+    // Keep a burst to one peer from crowding out messages to other peers. The queue's capacity is
+    // shared, and each peer may use only half of the capacity that the other peers leave free.
     const isRefused = unfinished >= 2 * limits.userStreams - this.queues.size
     peer.window.offered(unfinished, isRefused)
     if (isRefused) throw overloaded(`${this.queues.size} reliable messages`)
