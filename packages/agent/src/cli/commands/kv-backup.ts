@@ -1,5 +1,5 @@
 import { createReadStream, createWriteStream, statSync } from 'node:fs'
-import { realpath, rename, rm } from 'node:fs/promises'
+import { open, realpath, rename, rm } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { finished, pipeline } from 'node:stream/promises'
 import { byteSizeText } from '../../configuration/byte-size.ts'
@@ -192,7 +192,10 @@ async function replaceFile(file: string, lines: Lines): Promise<void> {
   const path = existing === undefined ? file : await realpath(file)
   const partial = `${path}.${process.pid}.partial`
   try {
-    await pipeline(lines, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }))
+    // Create the file before reading any line. If the export failed at once, the file could otherwise
+    // appear after `rm` has run.
+    const handle = await open(partial, 'wx', 0o600)
+    await pipeline(lines, handle.createWriteStream({ flush: true }))
     await rename(partial, path)
   } finally {
     await rm(partial, { force: true })
