@@ -283,7 +283,7 @@ describe('The HTTP API for operators', () => {
     expect(response.status).toBe(503)
     expect(await response.json()).toMatchObject({
       status: 'not-ready',
-      reasons: [{ code: 'store', text: expect.stringContaining('Make room') as string }],
+      reasons: [{ code: 'store', text: expect.stringContaining('Free some space') as string }],
     })
     expect(response.headers.get('retry-after')).toBe('1')
     expect((await call('GET', '/healthz')).status).toBe(200)

@@ -163,7 +163,7 @@ describe('a member whose seeds are re-created under new names', () => {
     await cluster.until(() => worker.members.length === 5, 5_000)
   })
 
-  it('treats the new seeds as another cluster if they know a member that is not at one of its join addresses', async () => {
+  it('treats the new seeds as another cluster if they know an additional member whose address is not in the join list', async () => {
     await using cluster = new VirtualCluster()
     const worker = await recreate(cluster, hasty, ['c'])
     const warning = await cluster.finish(new Promise((resolve) => worker.on('warning', resolve)))
