@@ -30,11 +30,13 @@ const isToken = (value: unknown): value is string => text(value) && /^-?\d{1,100
 const isExitMessage = list<EncodedLease>(tuple(text, text, isToken, text))
 
 /**
- * Releases leases at a coordinator, both this process's own and those of processes that have exited.
+ * Releases leases at a coordinator, both this process's own and those of processes that have
+ * exited.
  *
- * An exiting process cannot wait for the store, and must not release a lease while its work might
- * still run. So it publishes its leases in "exit messages", and the youngest other processes (the
- * helpers) release them once it has ended. If that fails, the leases simply expire.
+ * An exiting process cannot wait for the store. Unless it is alone, it also must not release a
+ * lease whose work might still run. So it publishes its leases in "exit messages", and the youngest
+ * other processes (the helpers) release them once it has ended. If that fails, the leases simply
+ * expire.
  */
 export class Releases implements Feature, Releaser {
   private readonly node: ClusterNode
@@ -119,8 +121,8 @@ export class Releases implements Feature, Releaser {
   }
 
   /**
-   * Starts a release during the exit, without waiting for the result. It only takes effect if the
-   * store's client library can send it at once.
+   * Starts releasing leases as this process exits, without waiting for the result. The release only
+   * takes effect if the store's client library can send the request at once.
    */
   private releaseWithoutWaiting(leases: readonly HeldLease[]): void {
     if (leases.length === 0) return

@@ -19,8 +19,8 @@ const MAX_ASKED = 3
  */
 const PATIENCE_MS = 1_500
 /**
- * How often the check is repeated. A host name or a proxy can start pointing at another server at
- * any time.
+ * How long to wait after a successful trial before checking the store again. A host name or a proxy
+ * can start pointing at another server at any time.
  */
 const REPEAT_MS = 20_000
 const RETRY_MS = 5_000
@@ -84,8 +84,8 @@ export class CopyCheck {
   }
 
   /**
-   * Starts comparing this process's store with another process's store, if it is time to repeat the
-   * comparison or the process to compare with has changed.
+   * Starts comparing this process's store with another process's store, if a comparison is due. It
+   * is due when the repeat interval has passed, or when we must compare with a different process.
    */
   update(): void {
     const { due, node } = this

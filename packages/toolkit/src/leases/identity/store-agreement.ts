@@ -16,15 +16,15 @@ import { CopyCheck, type Reference, type WriteCheck } from './copy-check.ts'
 const IDENTITY = 'store-identity'
 const TICK_MS = 1_000
 /**
- * How often the application's record is read from the store again. The table that holds it may be
- * emptied or restored while a process runs.
+ * How often a process normally rereads the `StoreRecord`, which holds the store's id. The table
+ * with that record may be emptied or restored while the process runs.
  */
 const REFRESH_MS = 60_000
 const REFRESH_IN_CONFLICT_MS = 5_000
 /**
- * Two running processes may announce different stores at the same moment. To notice such a
- * conflict, a process waits this long after its announcement before it asks for claims or leases. A
- * process that is still joining skips the wait.
+ * How long a process waits after announcing its store, before it asks for claims or leases. Another
+ * process may announce a different store at the same moment, and the wait lets that announcement
+ * arrive. There is no wait while the process is joining or has no peers.
  */
 const ANNOUNCE_MS = 250
 /**
@@ -117,9 +117,9 @@ export class StoreAgreement {
     // Keep reading the record while this process is joining, because another process may set
     // `isEstablished` (every process uses the coordinator) at any moment.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
-    // If we reach fewer than `minimum` processes, the network may be split. A process without the
-    // coordinator could then start on the other side. The processes that see it would clear
-    // `isEstablished` in the record. Read the record on every tick, so that we notice that quickly.
+    // Read the record on every tick while the network may be split. On the other side, a process
+    // without a coordinator could start. Its peers would then clear `isEstablished` (every process
+    // uses the coordinator), and we must notice that quickly.
     const isDue = isAwaited || !reachesMinimum(this.node)
     const intervalMs = this.otherStoreUsers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
     if (!isStarted || (!isDue && clock.now() < this.readAt + intervalMs)) return
@@ -138,6 +138,7 @@ export class StoreAgreement {
   /**
    * Like `identify`, but also waits for the check that this process's store is not a copy of
    * another process's store. If that process is slow to answer, this resolves without the result.
+   * Rejects during the slower check that a process of version 0.3 needs.
    */
   async verify(): Promise<void> {
     await this.identify()
@@ -254,9 +255,9 @@ export class StoreAgreement {
    * Returns the members that gossip a different store, but whose full announcement has not arrived.
    * Such a member may already be winning claims and leases at its store.
    *
-   * We do not know its age, so we treat it as the youngest process that has joined. Its store then
-   * takes precedence over ours only if we have not joined yet, or have already lost a store
-   * conflict (`yields`).
+   * Older processes win a store conflict. This member's age is unknown, so we rank it as the
+   * youngest process that has joined. We then lose to it only if we have not joined, have not
+   * announced our store yet, or have already lost a conflict (`yields`).
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node

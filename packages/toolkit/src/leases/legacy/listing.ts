@@ -5,7 +5,7 @@ import { attempt } from '../store/attempt.ts'
 import type { StoreRegistry } from '../store/coordinator.ts'
 
 /**
- * How many times we read a member's row in the coordinator's process list, waiting for it to
+ * How many times we reread a member's row in the coordinator's process list, waiting for it to
  * change. The reads span 12 s. A process renews its row every 5 s, so this covers two renewals.
  */
 const POLLS = 24

@@ -25,12 +25,12 @@ import {
 } from './wire.ts'
 
 /**
- * The maximum lease length while processes of version 0.2 run. Each lease then needs its own
- * renewal requests, so renewals should be rare.
+ * The maximum lease length while processes of version 0.2 run. With those processes, each lease is
+ * renewed by separate requests, which makes frequent renewals expensive.
  *
  * The default lease (6 s) is renewed several times a second, in order to survive a blocked event
- * loop. A lease of 5.6 s is too short to survive that anyway, so `renewalIntervalMs` renews it only
- * after a quarter of its length.
+ * loop. `renewalIntervalMs` considers a lease of 5.6 s too short for that, and renews it only every
+ * 1.4 s.
  */
 const TERM_MS = 5_600
 const TIMEOUT = { timeoutMs: 1_500 }
@@ -38,7 +38,7 @@ const PAUSE_MS = 20
 
 /**
  * Tracks the processes of versions 0.1 and 0.2, which use an older voting protocol. Every claim and
- * lease that this process wins is also reserved with those processes.
+ * lease that this process wins by the peers' vote is also reserved with those processes.
  */
 export class OlderReleases implements OlderAcceptors {
   private readonly node: ClusterNode

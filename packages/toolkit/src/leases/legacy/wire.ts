@@ -21,8 +21,9 @@ export const PULL = 'hearsay:claim-pull'
 export const RESERVATION_MS = 3_000
 
 /**
- * A request to reserve a key. With a token it asks for a lease. Without one, it holds the key
- * briefly while a claim is being decided.
+ * A request to reserve a key. With a token, it asks for a lease. Without a token, it reserves the
+ * key for `RESERVATION_MS`, usually while a claim is being decided. Version 0.1 sends no token even
+ * for a lease.
  */
 export interface Reserve {
   readonly key: string

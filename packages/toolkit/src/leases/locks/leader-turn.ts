@@ -5,9 +5,9 @@ import type { LockRequest } from './lock-request.ts'
 import type { PollingPlaces } from './polling-places.ts'
 
 /**
- * Other processes wait while we have the leader's grant for a lock, so we do not keep it for long.
- * This timeout applies twice: to the previous holder's release at the coordinator, and then to our
- * own poll.
+ * Limits how long we keep a lock that the peers' leader has granted, but the coordinator has not.
+ * Other processes are waiting meanwhile. We wait at most this long for the previous holder to
+ * release the lock at the coordinator, and as long again for our own poll.
  */
 const KEEP_MS = 1_000
 /**

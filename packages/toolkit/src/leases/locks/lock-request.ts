@@ -46,7 +46,8 @@ export interface LockOrder {
   /** Why the store cannot decide waiting requests, if the reason is known. */
   readonly problem?: string | undefined
   /**
-   * Returns the place of a new call in the order. Only needed if the store has no queue of its own.
+   * Returns the position of a new `lock` call among the lock's waiters. Only needed if the store
+   * has no queue of its own.
    */
   enqueue?(name: string): number
   /**
@@ -55,8 +56,8 @@ export interface LockOrder {
    */
   acquire(request: LockRequest): Promise<Holding | undefined>
   /**
-   * Lets other processes go ahead, because this process has lost the lease. Its work is still
-   * running, but they should not wait for it.
+   * Called when this process loses the lease while the lock's work is still running. Lets other
+   * processes take the lock without waiting for that work to end.
    */
   stepAside?(name: string): void
   /** Called when the work has ended and the lease has been released. */

@@ -43,7 +43,8 @@ export interface LockStats {
 }
 
 /**
- * The memory that a lock's first waiting call uses for its request, here and in the store's client.
+ * The estimated memory of one pending request for a lock, including the share of the store's client
+ * library. Only the lock's first waiting call is charged for it.
  */
 const REQUEST_BYTES = 4_096
 

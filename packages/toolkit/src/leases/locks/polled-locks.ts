@@ -97,8 +97,8 @@ export class PolledLocks implements LockOrder {
     request.interrupt = () => places.turn.notify()
     try {
       // Two calls for the same lock must never overlap in one process, so wait for the previous
-      // call's work to end. If some processes run without the coordinator, we can already join
-      // their queue (see `LeaderTurn`).
+      // call's work to end. Processes without a coordinator queue for the lock at their leader. If
+      // there are any, join that queue while we wait (see `LeaderTurn`).
       while (places.isWorking) {
         turn.join()
         await places.turn.wait(BEHIND_POLL_MS)
@@ -138,7 +138,7 @@ export class PolledLocks implements LockOrder {
       if (typeof decision === 'string') {
         request.problem = decision
         // If the store keeps failing, or this process has yet to copy the shared maps, this process
-        // cannot use its turn. It gives up its place in the queue, so that it does not delay the
+        // cannot use its turn. It withdraws from the queue for now, so that it does not delay the
         // waiters behind it.
         if (this.backend.isFailing || this.copy.isWaiting) places.stepAside()
       } else if (decision !== undefined) {

@@ -77,8 +77,9 @@ export class PollingPlaces {
    * between them.
    */
   enqueue(): number {
-    // Announce the place once a second call queues. Otherwise other processes would find the lock
-    // free between the two calls, and overtake the second.
+    // Once this process has a second call for the lock, announce its queue position to the other
+    // processes. Otherwise they would find the lock free between the two calls, and overtake the
+    // second.
     if (this.lastPlace > 0 && this.announcement === 'unannounced') this.announcement = 'announced'
     const highest = Math.max(0, ...this.places.values(), ...this.lastPlaces.values())
     if (highest >= this.lastPlace) this.lastPlace = highest + 1
@@ -148,9 +149,9 @@ export class PollingPlaces {
 
   private publish(): void {
     const { node, name, lastPlace, isAnnounced } = this
-    // Waiters watch the announced queue positions, to tell a long queue from a stalled one. But
-    // consecutive calls of one process may share a position, so the queue would seem stalled. The
-    // holder therefore announces 0 while others wait. Its position then changes with every call.
+    // Waiters consider the queue stalled if no announced position changes. Consecutive calls of one
+    // process may share a position, which would look like a stall. So while others wait, the holder
+    // announces 0, and returns to its real position between calls.
     const place = this.isHeld && this.places.size > 0 ? 0 : this.place
     node.state.set(PLACE + name, isAnnounced ? place : undefined)
     node.state.set(LAST_PLACE + name, isAnnounced && lastPlace > place ? lastPlace : undefined)

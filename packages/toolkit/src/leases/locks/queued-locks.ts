@@ -93,8 +93,9 @@ export class QueuedLocks implements LockOrder {
           running.add(name)
           return holding
         }
-        // If earlier work for this lock still runs here after losing its lease, give the grant
-        // back. Two calls in one process must never overlap.
+        // We cannot use a grant while an earlier call's work still runs in this process, as it may
+        // after losing its lease. Two calls for one lock must never overlap, so give the grant
+        // back.
         if (grant !== undefined) await peers.release(lease)
         if (pendingGrant !== undefined && ifAvailable) return undefined
       } catch (error) {

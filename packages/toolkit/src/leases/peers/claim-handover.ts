@@ -25,8 +25,8 @@ const CHANGE_MS = 3_000
  */
 const OUTAGE_MS = 10_000
 /**
- * After a link reconnects, the member's state needs this long to arrive and show whether that
- * member is leaving too.
+ * The time allowed for a member's state to arrive after its link reconnects. That state shows
+ * whether the member is leaving too.
  */
 const RESYNC_MS = 1_500
 /**
@@ -123,8 +123,8 @@ export class ClaimHandover implements Feature {
     if (!node.isStarted) return
     const staying = this.busy.untilReplaceable(deadline - OUTAGE_MS)
     if (staying !== undefined) await staying
-    // Search again, because work that finished during the drain may have won this process's first
-    // claim.
+    // Start the search now if `drain` skipped it for lack of claims. Work that finished during the
+    // drain may have won this process's first claim.
     this.searchForNewcomer()
     await this.offer(deadline)
     if (!this.awaitsNewcomer()) return
@@ -184,8 +184,8 @@ export class ClaimHandover implements Feature {
   }
 
   /**
-   * Checks once more that a staying process has our claims, and warns if not. An earlier handover
-   * can turn out to be useless: the receiver was leaving too, but a broken link hid that from us.
+   * Warns if other processes are staying, but none of them has our claims. An earlier handover can
+   * turn out to be useless: the receiver was leaving too, but a broken link hid that from us.
    */
   completeWork(): void {
     const { node, driver } = this
@@ -244,9 +244,9 @@ export class ClaimHandover implements Feature {
     const { driver } = this
     const { length } = this.successors
     const isLeader = driver.machine.epochs.current?.acceptors[0] === driver.self
-    // The claims are safe, so this process only waits to be replaced as a voter. That is pointless
-    // if fewer than `minimum` processes stay, because they cannot vote on their own. A leader waits
-    // even then, because one staying process is enough to take over the leadership.
+    // No claim would be lost now, so this process only waits to be replaced as a voter. That is
+    // pointless if fewer than `minimum` processes stay, because they cannot vote on their own. A
+    // leader waits even then, because one staying process is enough to take over the leadership.
     if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
     // Wait longer while the set of acceptors (voting processes) is changing, or while holders renew
     // their leases with this process. If this process left before it had been replaced, the
