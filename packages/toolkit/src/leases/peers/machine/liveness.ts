@@ -1,8 +1,8 @@
 import type { Host, Status } from './host.ts'
 
 /**
- * How long the vote waits for a process that is blocked, unreachable or missing from gossip, before
- * it may continue without that process. The wait starts again whenever this process has stalled.
+ * How long we wait for a process that is blocked, unreachable or missing from gossip, before a new
+ * epoch may begin without its reply. The wait starts again whenever this process has stalled.
  */
 const PATIENCE_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
@@ -32,8 +32,8 @@ const WAKING_MS = 1_000
  */
 const REFUTING_MS = 1_000
 /**
- * Gossip can wrongly declare a process failed when packets are lost. So the vote gives up on a
- * departed process only once its link has also been down for this long. Detecting a broken link
+ * Gossip can wrongly declare a process failed when packets are dropped. So we treat a departed
+ * process as gone only once its link has also been down for this long. Detecting a broken link
  * takes at least 1 s more, so an outage of under 5 s is never enough.
  */
 const UNREACHABLE_MS = 4_000
@@ -45,8 +45,9 @@ const UNREACHABLE_MS = 4_000
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
 /**
- * How long a departure is remembered. It is remembered for longer if the process was an acceptor of
- * an epoch whose state may still be needed.
+ * How long we normally remember that a process has left or failed. The record is kept longer if the
+ * process was an acceptor of an epoch whose state may still be needed. It is dropped earlier if
+ * there are more than `MAX_DEPARTED` records.
  */
 const DEPARTED_MS = 600_000
 
@@ -61,21 +62,23 @@ interface Departure {
 
 /**
  * Decides whether another process is gone or only slow. The numbered invariants are those of
- * docs/internals/leases.md. There are three degrees of "gone". Each implies the ones below it, and
- * allows more:
+ * docs/internals/leases.md. There are three degrees of "gone", listed from the most certain to the
+ * least certain. Each implies those that follow it.
  *
- * - `hasEnded`: gossip says that the process has left, and its own `bye` message has confirmed
- *   that. Its leases are freed at once (invariant 6).
- * - `isLost`: gossip says that it has failed or left, and its link has been silent for 4 s or a new
- *   process has its name. Or it has been blocked, or missing from gossip, for 10 s. A recovery may
- *   proceed without its vote (invariant 3).
- * - `isOverdue`: no link has reached it for 10 s. It still counts for every majority (invariant 1),
- *   but the next epoch drops it as an acceptor, and a proposer may stop waiting for its reply.
+ * `hasEnded`: gossip says that the process has left, and its own `bye` message has confirmed that.
+ * Its leases are freed at once (invariant 6).
  *
- * The 10 s include only time in which this process was running, because after its own stall every
- * other process looks silent. `handoverOf` says where the claims of a departed process are.
- * `blockOf`, `stepsFit` and `wasSilentBeforeStall` describe a slow process. A "step" is one period
- * in which a process blocks its event loop.
+ * `isLost`: a new epoch may begin without the process, even if no majority remains (invariant 3). A
+ * process is lost if gossip says that it has failed or left, and either its link has been silent
+ * for 4 s or a new process has its name. It is also lost if it has been blocked, or missing from
+ * gossip, for 10 s.
+ *
+ * `isOverdue`: the process has been unresponsive for 10 s. It still counts for every majority
+ * (invariant 1), but the next epoch drops it as an acceptor, and a proposer may stop waiting for
+ * its reply.
+ *
+ * The 10 s start again after a stall of this process, because every other process then looks
+ * silent. In this class, a "step" is one period in which a process blocks its event loop.
  */
 export class PeerLiveness {
   private readonly host: Host
@@ -207,9 +210,9 @@ export class PeerLiveness {
 
   /**
    * Records another process's report that process `id` has left.
-   * @param wasCutOff whether the reporter had no link to `id` when it left. We normally judge this
-   * from our own link instead, with two exceptions. If our gossip does not list `id`, we use the
-   * reporter's value. If `id` is unreachable or stuck, we accept a value of true.
+   * @param wasCutOff whether the reporter had no link to `id` when it left. If `id` is up, we
+   * ignore this and judge from our own link. If our gossip does not list `id`, we adopt the
+   * reporter's value. If `id` is unreachable or stuck, we adopt the value only if it is true.
    */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.departed.get(id)?.how === 'left' || this.hasEnded(id)) return
@@ -257,10 +260,10 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether the vote has given up on the process `id`. A new epoch may then begin without it, even
-   * if no majority of the acceptors remains (a recovery). A broken link alone is never enough
-   * (invariant 1 of docs/internals/leases.md). Otherwise the processes at both ends of the link
-   * would each start a recovery.
+   * Whether we treat the process `id` as gone. A new epoch may then begin without it, even if no
+   * majority of the acceptors remains (a recovery). A broken link alone is never enough (invariant
+   * 1 of docs/internals/leases.md). Otherwise the processes at both ends of the link would each
+   * start a recovery.
    */
   isLost(id: string): boolean {
     if (this.hasEnded(id)) return true
@@ -269,9 +272,10 @@ export class PeerLiveness {
     if (status !== 'absent' || departure === undefined) {
       return isDown(status) && this.hasLasted(this.downSince.get(id))
     }
-    // Do not give up on the process while gossip's report of its departure may be wrong (invariant
-    // 3 of docs/internals/leases.md). The report may be out of date if we have just resumed from a
-    // stall. And if the process has just sent us a message, it is about to refute the report.
+    // Do not treat the process as gone while gossip's report of its departure may be wrong
+    // (invariant 3 of docs/internals/leases.md). The report may be out of date if we have just
+    // resumed from a stall. And a process that has just sent us a message may be about to refute
+    // the report.
     if (this.isWaking || this.heardAt.has(id)) return false
     // Also require that the link has been down for `UNREACHABLE_MS`. Otherwise an outage of under
     // five seconds could start a new epoch without a majority. For a report that the process has
@@ -316,8 +320,9 @@ export class PeerLiveness {
    * Whether a process that blocks its event loop can still renew a lease with `durationMs` left. A
    * renewal can span two blocks: one before the request is sent, and one before the reply is read.
    *
-   * Blocks of `PATIENCE_MS` or more never fit, because the vote gives up on the process during each
-   * one. If the process were an acceptor, that could force a new epoch without a majority.
+   * The result is always false for blocks of `PATIENCE_MS` or more, because the other processes
+   * treat a process as gone after such a block. If the process were an acceptor, that could force a
+   * new epoch without a majority.
    */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)

@@ -145,8 +145,8 @@ export class Machine {
   }
 
   /**
-   * The ids of the other processes that have unexpired leases at this acceptor, and that gossip
-   * still lists.
+   * The ids of the other processes that hold unexpired leases, according to this process's lease
+   * table. Processes that gossip no longer lists are left out.
    */
   get holders(): string[] {
     const { host } = this
@@ -225,9 +225,9 @@ export class Machine {
   }
 
   /**
-   * Frees the leases of a process that has confirmed with its own `bye` message that it has left.
-   * If that message reports unfinished work, the node waits for the process to exit before it calls
-   * this method.
+   * Records that a process has confirmed its exit with its own `bye` message. If we are the leader,
+   * this frees the leases of that process. If the message reports unfinished work, the node waits
+   * for the process to exit before it calls this method.
    */
   onEnded(id: string): void {
     this.liveness.end(id)
@@ -308,13 +308,13 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // Do not win a claim or lease after we have reported our state to the proposer of a new epoch.
-    // The report would lack that win. If the new epoch begins without a majority, it may never
-    // learn of the win (invariant 3 of docs/internals/leases.md).
+    // Once we have reported our state to the proposer of a new epoch, ignore the votes for requests
+    // that we sent before the report. Those votes could win a claim or lease that the report lacks.
+    // An epoch that begins without a majority might never learn of that win (invariant 3 of
+    // docs/internals/leases.md).
     //
-    // Two kinds of vote still count. A vote for a lease that we already hold wins nothing new. And
-    // a request sent after the report must be able to succeed, because the proposal may have been
-    // abandoned.
+    // A vote for a lease that we already hold still counts, because it wins nothing new. Votes for
+    // later requests count too, because the proposal may have been abandoned.
     const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
     if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)
@@ -322,8 +322,9 @@ export class Machine {
   }
 
   /**
-   * Returns the `Leader` object if this process leads the current epoch. Otherwise returns
-   * undefined, and sends the client our knowledge of the epochs, from which it learns who leads.
+   * Returns the `Leader` object if this process leads the current epoch, and otherwise undefined.
+   * In that case, if we know a current epoch, it sends the client our epoch history so that the
+   * client learns who leads.
    */
   private leaderFor(client: string): Leader | undefined {
     if (this.leading === undefined && this.epochs.current !== undefined)

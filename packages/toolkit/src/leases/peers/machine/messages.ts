@@ -46,9 +46,10 @@ export interface Snapshot {
 }
 
 /**
- * The routing data of a decision. The leader sends its decision along a route of one or more
- * acceptors, each of which adds its vote. The last acceptor sends the decision on to the client.
- * The leader may also send one such message to each acceptor.
+ * The routing data of a decision. The leader sends its decision along a route of acceptors, each of
+ * which adds its vote. The last acceptor sends the decision on to the client. The leader may
+ * instead send a separate message to each acceptor. If its own vote is enough, it sends the
+ * decision directly to the client too.
  */
 export interface Chain {
   readonly epoch: number
@@ -170,8 +171,8 @@ export interface Bodies {
   release: Pick<Acquire, 'name' | 'owner' | 'ticket'>
   /**
    * Asks a lease holder whether it still wants these leases. The holder replies with `release` for
-   * each lease that it has given up. It confirms a lease with `held` only if it was asked about
-   * that lease alone.
+   * each lease that it has given up. It confirms with `held` that it still wants a lease, but only
+   * if the list has a single entry.
    *
    * After a network split, an entry may carry the other side's higher token. That tells the holder
    * that it has lost the lease.
@@ -199,8 +200,9 @@ export interface Bodies {
     readonly stamp: number
     readonly owners: readonly OwnerEntry[]
   }
-  // Messages for a change of epoch. A `collect` with a proposal makes the recipient stop voting in
-  // earlier epochs. Without a proposal, it only asks for the recipient's state.
+  // Messages for a change of epoch. A `collect` asks for the recipient's state. If it has a
+  // proposal, it also makes the recipient stop voting in earlier epochs, unless the recipient has
+  // already accepted a proposal with a higher number.
   collect: {
     readonly round: number
     readonly isForced: boolean

@@ -15,8 +15,8 @@ export interface Outcome {
   readonly epoch: Epoch
   readonly table: LeaseTable
   /**
-   * The missing processes that may have been the only ones to know some claims. They were
-   * acceptors, or may have begun an epoch that we never heard of.
+   * The missing processes whose claims the new epoch may lack. Each was an acceptor of an earlier
+   * epoch, or may have begun an epoch that we never heard of.
    */
   readonly lost: readonly string[]
 }
@@ -130,11 +130,12 @@ export class Proposer {
 
   /**
    * Whether to start the second round of requests without the leader's reply to the first. A leader
-   * with long event loop blocks replies only once per block, so this saves one block.
+   * with long event loop blocks may reply only once per block, so this saves the wait for one
+   * block.
    *
-   * The second round makes acceptors stop voting, so the first normally checks that the attempt can
-   * succeed. That check protects the other acceptors. If the leader and this process are the only
-   * acceptors, we can skip it. The second round still waits for the leader.
+   * The first round normally keeps acceptors from suspending their votes for an attempt that cannot
+   * succeed. If the leader and this process are the only acceptors, no third acceptor needs that
+   * protection. The second round still waits for the leader.
    */
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
@@ -228,9 +229,9 @@ export class Proposer {
     // a majority of the previous acceptors. Until then it has not met all members, and those
     // members may already have an epoch (invariant 3).
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // An acceptor that was stalled for long may have missed a new epoch, so `hasEnough` does not
-    // count its reply. Here it does count, because we have asked all processes. One of them would
-    // have reported the new epoch.
+    // An acceptor that was stalled for long may have missed a new epoch, so the normal quorum check
+    // does not count its reply. This fallback counts it, because we have asked all processes, and
+    // their replies would have reported such an epoch.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
@@ -239,8 +240,9 @@ export class Proposer {
   /**
    * Whether the new epoch may begin without the `silent` processes, which gossip lists but which
    * have not replied. Always waiting for them would be safe, but then one process behind a firewall
-   * would stop the whole cluster. The checks below make sure that skipping them loses no decision
-   * and creates no second epoch (invariant 1).
+   * would stop the whole cluster. The checks below keep a broken link alone from losing a decision
+   * or creating a second epoch (invariant 1). After a long stall of the acceptors, `canDoWithout`
+   * may treat a broken link as a network split.
    */
   private maySkip(silent: readonly Peer[], livingCount: number): boolean {
     const { host, liveness } = this.parts
@@ -267,14 +269,13 @@ export class Proposer {
     // have missed.
     if (epochs.current === undefined && host.hasClaims(id)) return true
     return this.earlier.some((epoch) => {
-      // If fewer than half of the acceptors have replied, all acceptors that voted for some claim
-      // may be missing. The process that won that claim stores it too. So the process `id` may be
-      // the only one left that knows the claim, unless the missing acceptors handed their claims
-      // over.
+      // Each claim is stored by at least half of the acceptors, and by the process that won it. If
+      // fewer than half have replied, the process `id` may be the winner of a claim that no reply
+      // mentions. That is no risk if the missing acceptors handed their claims over when they left.
       if (!this.hasHalf(epoch)) return this.lostWithClaims(epoch).length > 0
-      // If half of the acceptors have replied but no majority, the leader and the rest may have
-      // decided claims that no reply mentions. A leaving leader hands its claims to another
-      // process. If it had no link to us when it left, that may have been the unresponsive process
+      // Without a majority of replies, the missing acceptors may have decided claims that no reply
+      // mentions. If their leader has left, it has handed those claims to another process. If the
+      // leader had no link to us at that time, the recipient may have been the unresponsive process
       // `id`.
       return liveness.handoverOf(epoch.acceptors[0]) === 'elsewhere' && !this.hasMajority(epoch)
     })
@@ -289,18 +290,19 @@ export class Proposer {
   }
 
   /**
-   * Whether other processes may have begun an epoch that we do not know. They can give up on an
-   * epoch and replace it if too many of its acceptors are lost or have stalled. That is ruled out
-   * only if each earlier epoch still has a quorum without those acceptors.
+   * Whether other processes may have begun an epoch that we do not know. They can replace an epoch
+   * without a majority of its acceptors if too many of those are lost or have stalled. That is
+   * ruled out only if each earlier epoch still has a quorum of acceptors that are neither lost nor
+   * known to have stalled.
    */
   private mayHaveUnknownEpoch(): boolean {
     return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
   }
 
   /**
-   * Whether we can rule out that the `silent` processes have begun an epoch of their own. They have
-   * not replied, so we judge from the other replies. An epoch can begin in two ways: with a
-   * majority of the previous acceptors (a normal change), or without one (a recovery).
+   * Whether we may continue without the `silent` processes, although they could have begun an epoch
+   * of their own. True if the other replies rule out such an epoch. If a stall of the acceptors
+   * leaves that uncertain, the result is still true when the silence looks like a network split.
    */
   private canDoWithout(silent: readonly Peer[]): boolean {
     const { earlier } = this
@@ -308,27 +310,27 @@ export class Proposer {
     // overlaps that majority. So once half have replied, one of them would have reported such a
     // change. The first epoch has no previous acceptors, so the replies cannot rule it out.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
-    // A recovery (a new epoch that begins without a majority) asks every process that gossip lists.
-    // So an acceptor that has not stalled would have been asked, and its reply would have told us.
+    // An epoch can also begin without a majority (a recovery), but its proposer first contacts
+    // every process that gossip lists. An acceptor that has not stalled would therefore know of
+    // that epoch, and would have reported it in its reply to us.
     const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     if (earlier.every(({ acceptors }) => acceptors.some(wasAwake))) return true
     // All replying acceptors of some epoch were stalled, so the silent processes may have replaced
-    // that epoch unnoticed. Whether we keep waiting depends on when those processes fell silent. If
-    // it was during or after our own stall, their links should reconnect, so wait. A link that
-    // broke earlier may stay down forever. Treat that as a network split, and continue without
-    // them.
+    // that epoch without their knowledge. If a process fell silent during or after our own stall,
+    // wait, because its link should reconnect. A link that broke earlier may stay down forever. If
+    // all the links broke earlier, assume a network split and continue without those processes.
     return silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
   }
 
   /**
    * Whether a new epoch may begin without a majority of this epoch's acceptors (a recovery,
-   * invariant 3). So many acceptors must be lost that no majority remains, and we must have the
-   * claims of those that remain.
+   * invariant 3). So many acceptors must be lost that no majority remains. We must also have the
+   * leader's claims or, if the leader is lost, the claims of all remaining acceptors.
    */
   private isBeyondRepair(epoch: Epoch): boolean {
     const { liveness } = this.parts
-    // Do not give up on the epoch yet if we have just resumed from a stall, because our view of the
-    // acceptors may be out of date. Do not give up either if another process reports that the
+    // Do not begin an epoch without a majority if we have just resumed from a stall, because our
+    // view of the acceptors may be out of date. Do not begin one either if a reply says that the
     // leader still works.
     if (liveness.isWaking || [...this.answers.values()].some(({ objects }) => objects)) return false
     const [leader] = epoch.acceptors
@@ -351,9 +353,9 @@ export class Proposer {
   }
 
   /**
-   * Whether a process has replied and does not object to a new epoch. A process objects while it
-   * can still reach a working leader, so that one proposer with a bad link cannot depose that
-   * leader.
+   * Whether a process has replied and does not object to a new epoch. A process normally objects
+   * while it can still reach a working leader, so that one proposer with a bad link cannot depose
+   * that leader. It does not object if the leader is leaving, or if `isForced` is set.
    */
   private agrees(id: string): boolean {
     return this.hasAnswered(id) && this.answers.get(id)?.objects === false
