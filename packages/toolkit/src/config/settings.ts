@@ -31,8 +31,8 @@ export interface Logger {
 
 export interface JoinClusterOptions {
   /**
-   * The cluster's name. Only processes with the same `app` join each other. Default: `name` of the
-   * nearest package.json.
+   * The cluster's name. Only processes with the same `app` join each other. Default: the `name` in
+   * the nearest package.json that has one.
    */
   readonly app?: string | undefined
   /** A unique name for this process, not the name of the service. Default: host name and port. */
@@ -107,7 +107,8 @@ export interface JoinClusterOptions {
   readonly coordinator?: Coordinator | string | undefined
   /**
    * How long a starting process waits to find its peers, or for evidence that it is the first
-   * process. After that it continues alone and logs a warning. Default 60,000.
+   * process. After that it logs a warning and continues, alone if necessary. The wait is extended
+   * by up to five minutes while state is still arriving from its peers. Default 60,000.
    */
   readonly bootstrapTimeoutMs?: number | undefined
   /**
@@ -117,9 +118,9 @@ export interface JoinClusterOptions {
   readonly drainTimeoutMs?: number | undefined
   /**
    * How long a lease lasts: from 6,000 to 3,600,000. A holder's event loop may be blocked for 40 %
-   * of this time, and a crashed holder keeps its locks for all of it. Default 6,000 without a
-   * coordinator, 8,000 on a database and 15,000 on Kubernetes. A coordinator's own `leaseMs` option
-   * overrides this one.
+   * of this time. A crashed holder keeps its locks until its lease runs out. Default 6,000 without
+   * a coordinator, 8,000 on a database and 15,000 on Kubernetes. A coordinator's own `leaseMs`
+   * option overrides this one.
    */
   readonly leaseMs?: number | undefined
   /**
@@ -224,8 +225,8 @@ export function clusterSettings(
     app,
     ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
     // A test run must not take the port of a crashed development process, whose peers still try to
-    // reach it there. `Neighbours` avoids such ports, but skips those of its own Git checkout. We
-    // pass '' as the checkout, so that it skips none.
+    // reach it there. `Neighbours` lists such ports, but only for other applications and Git
+    // checkouts. Pass '' as our checkout, so that every real checkout counts as another.
     ...(discovery.by === 'nobody' && discovery.isTest && { neighbours: new Neighbours(app, '') }),
     name: given.name ?? environment['HEARSAY_NAME'],
     discovery,

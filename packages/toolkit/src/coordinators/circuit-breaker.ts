@@ -47,7 +47,8 @@ interface Outage {
 
 /**
  * Limits calls to a failing coordinator. After each pause, one call is let through as a trial.
- * Other calls wait briefly, and then fail with the last error.
+ * Other calls wait briefly, and then fail with the last error. Urgent calls can skip the pause (see
+ * `run`).
  */
 export class CircuitBreaker {
   private readonly parts: Parts

@@ -8,8 +8,8 @@ export interface LeaseStoreCheck {
   /** The check's name, which is a sentence such as `one of many contenders wins a claim`. */
   readonly name: string
   /**
-   * Runs the check, and rejects if the store fails it. A check waits for up to five times
-   * `leaseMs`.
+   * Runs the check, and rejects if the store fails it. A check waits for up to five times the sum
+   * of `leaseMs` and `slackMs`.
    */
   readonly run: () => Promise<void>
 }

@@ -14,8 +14,8 @@ export class NoAnswerError extends Error {
 
 /**
  * Runs work with a timeout. When the caller aborts or the time is up, it rejects and aborts the
- * work's signal. The work starts before this function returns. A reply that arrived while the event
- * loop was blocked is still accepted.
+ * work's signal. Unless `signal` is already aborted, the work starts before this function returns.
+ * A reply that arrived while the event loop was blocked is still accepted.
  */
 export function withDeadline<Result>(
   signal: AbortSignal,

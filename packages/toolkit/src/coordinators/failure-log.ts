@@ -16,8 +16,9 @@ interface Cause {
 }
 
 /**
- * Logs each cause of failure once, after it has persisted for a second, even if other calls succeed
- * meanwhile.
+ * Logs a cause of failure if it recurs at least a second after it first occurred, even if other
+ * calls succeed meanwhile. The cause is not logged again until it has been forgotten (see
+ * `FORGET_MS`).
  */
 export class FailureLog {
   private readonly clock: Clock

@@ -72,7 +72,8 @@ export class DatabaseDiscovery implements Discovery {
   /**
    * Reads the addresses in the expired member rows, and caches them. If this database is a clone or
    * a restored backup, those processes may still be running and using the original. So we try to
-   * join them, but only for `LISTED_MS`. A killed process stays listed for that long too.
+   * join them, but only for `LISTED_MS`. That is as long as we would keep trying a killed process
+   * before its row expires.
    */
   readExpired(): Promise<string[]> {
     this.expired ??= this.table.expired(new AbortController().signal).catch((error: unknown) => {

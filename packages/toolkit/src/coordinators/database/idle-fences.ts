@@ -3,8 +3,8 @@ import { systemClock } from '@hearsay/memberlist/internal'
 const INTERVAL_MS = 1_000
 
 /**
- * The part of a warning that explains why hearsay did not end a fenced transaction whose lease is
- * over.
+ * A sentence for the warning about a transaction that called `fence` and has outlived its lease.
+ * The sentence explains why hearsay has not ended the transaction.
  */
 export const STILL_AT_WORK =
   'hearsay leaves it open because it still runs statements or heartbeats, or because of its `idleTimeoutMs`.'

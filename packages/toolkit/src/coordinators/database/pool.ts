@@ -67,17 +67,17 @@ interface Job<Connection> {
 }
 
 /**
- * A pool of at most four connections, all to the same server. A connection whose caller has given
- * up still counts until its statement has ended on the server. Urgent work, such as renewals, goes
- * first and has one connection reserved. If the database refuses more connections, all work shares
- * the existing ones.
+ * A pool of at most four connections, all to the same server. If a caller gives up, its connection
+ * stays in use until the statement has ended or `patienceMs` has passed. Urgent work, such as
+ * renewals, goes first and has one connection reserved. If the database refuses more connections,
+ * all work shares the existing ones.
  */
 export class Pool<Connection extends PooledConnection> {
   /** Why the last attempt to open a connection failed. Cleared when an attempt succeeds. */
   refusal: { readonly error: unknown; readonly since: number; readonly at: number } | undefined
   /**
-   * The reason that the server gave for a blocked statement when we cancelled it. Cleared when a
-   * statement succeeds.
+   * Why a statement that we cancelled was blocked, if the server reported a reason. Timeout errors
+   * quote it. Cleared when a statement succeeds.
    */
   obstacle: string | undefined
   private readonly source: ConnectionSource<Connection>
@@ -94,8 +94,9 @@ export class Pool<Connection extends PooledConnection> {
   private readonly ordinary = new Set<Job<Connection>>()
   private opening = 0
   /**
-   * The logins in progress that queued jobs can count on. If a job gives up while it is queued,
-   * these logins may be stuck. We then clear the set, so that later jobs open new connections.
+   * The logins in progress that queued jobs are waiting for. If a queued job is aborted, these
+   * logins may be stuck. We then clear the set, so that later jobs open new connections instead of
+   * waiting for them.
    */
   private readonly awaited = new Set<symbol>()
   private ignoredCancels = 0

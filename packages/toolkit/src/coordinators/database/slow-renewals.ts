@@ -4,8 +4,9 @@ import type { Clock } from '../../runtime/runtime.ts'
 const SLOW_IN_A_ROW = 3
 const WARNING_INTERVAL_MS = 600_000
 /**
- * A renewal is timed by counting this many consecutive timers, and not by reading the clock. A
- * blocked event loop then adds at most one tick, so it is not mistaken for a slow database.
+ * A renewal is slow if a chain of this many timers fires before the reply arrives. We count timers
+ * instead of reading the clock, so that a blocked event loop is not mistaken for a slow database.
+ * However long the block lasts, it adds at most one tick.
  */
 const TICKS = 8
 

@@ -111,8 +111,8 @@ export class LeaseObjects {
     if (!Number.isFinite(before)) return
     const selector = `${EXPIRES}<${Math.floor(before / 1_000)}`
     for (const object of await this.api.list<LeaseObject>(this.path, selector, signal)) {
-      // A conflict suggests that another process is sweeping the same list, so let that process
-      // finish.
+      // Stop if the Lease has changed or is already gone. Another process is probably deleting the
+      // same Leases, so leave the rest to that process.
       if (!(await this.delete(recordOf(object), signal))) return
     }
   }

@@ -61,8 +61,8 @@ export class KubernetesLeases implements LeaseStore {
         const isOwn = record?.holder === storedName(holder)
         if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
         const token = isOwn ? record.token : undefined
-        // Send this request over the connections for renewals, so that one is already open for the
-        // first real renewal.
+        // Renewals have their own connections. Send this write as a renewal, so that the first real
+        // renewal finds a connection already open.
         const written = await this.extend(
           record,
           { name, holder, token },

@@ -7,8 +7,8 @@ const NAME = `${RESERVED}store`
 const ESTABLISHED = 'hearsay/established'
 
 /**
- * Keeps the record that identifies the store in a Lease object, which needs no extra permission.
- * The Lease's uid is the store's id.
+ * Keeps the record that identifies this lease store. The record is itself a Lease object, so the
+ * pod needs no extra permission for it. That Lease's uid is the store's id.
  */
 export class KubernetesRegistry implements StoreRegistry {
   private readonly objects: LeaseObjects

@@ -27,8 +27,8 @@ const OWN_OPTIONS = {
   // Polling needs one monitoring connection to each server, whereas the default mode needs two.
   serverMonitoringMode: 'poll',
   heartbeatFrequencyMS: 5_000,
-  // This timeout is shorter than our own for a call, so that the caller gets the driver's more
-  // specific error.
+  // Keep this shorter than hearsay's own timeout for a call. The driver then times out first, and
+  // the caller gets the driver's more specific error.
   serverSelectionTimeoutMS: 2_500,
   connectTimeoutMS: 5_000,
   socketTimeoutMS: 8_000,

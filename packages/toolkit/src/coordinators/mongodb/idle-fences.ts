@@ -9,9 +9,9 @@ import type { Database } from './database.ts'
 export const watchers = /* @__PURE__ */ localWatchers<FencedTransactions>('mongodb')
 
 /**
- * How many of the latest calls of `fence` a lease's document records. Only one transaction can pass
- * the fence at a time. But later ones that fail are recorded too, and must not push it out of the
- * list.
+ * How many of the latest calls of `fence` a lease's document records. Only one transaction at a
+ * time can call `fence` successfully. But failed calls are recorded too, and they must not push the
+ * successful call out of the list.
  */
 const MAX_NOTED = 32
 
