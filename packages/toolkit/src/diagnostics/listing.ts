@@ -10,7 +10,8 @@ import type { Clock } from '../runtime/runtime.ts'
  */
 const STEP = 16
 /**
- * How many items are collected before they are sorted. Sorting this many takes about a millisecond.
+ * How many items `FirstItems` collects beyond its limit before it sorts them and drops the excess.
+ * Sorting this many takes about a millisecond.
  */
 const SORTED_AT_ONCE = 1_000
 const MAX_WAITING = 64

@@ -131,8 +131,8 @@ class MergedReports {
 
   async lists(node: ClusterNode): Promise<Omit<Overview, 'silent'>> {
     const { locks, objects, query, truncated, waiting } = this
-    // Add the locks that have waiters but no holder. Skip that if the list is truncated or
-    // filtered, because the holder's row may just be missing.
+    // Add the locks that have waiters but no holder. Skip that if the list is truncated or shows
+    // only troubled locks, because the holder's row may just be missing.
     if (!truncated.has('locks') && !locks.isTruncated && !query.troubled) {
       const held = new Set(locks.items.map(({ name }) => name))
       await eachInSlices(node, waiting.keys(), (name) => {

@@ -20,7 +20,7 @@ export type { LinkState }
 
 /**
  * Statistics of this process's activity in the cluster. Counters start when it joins, and only
- * grow.
+ * grow. The exception is the counters of an idle topic, which may be forgotten (see `topics`).
  */
 export interface ClusterStats extends RequestStats {
   /** The number of current members, including this process. */
@@ -31,6 +31,7 @@ export interface ClusterStats extends RequestStats {
   readonly links: readonly LinkState[]
   /**
    * The topics that this process subscribes to, or on which it has published or received messages.
+   * If there are more than 10,000 topics, those without listeners may be missing.
    */
   readonly topics: readonly TopicStats[]
   readonly messages: MessageStats

@@ -18,6 +18,7 @@ export interface TopicRate {
   readonly perSecond: number
   /**
    * The number of messages that the current members have published on the topic since they joined.
+   * It can be too low, because each member reports only its busiest topics.
    */
   readonly published: number
   /** The number of members that subscribe to the topic. */

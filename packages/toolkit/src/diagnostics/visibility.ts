@@ -7,8 +7,8 @@ const SEES = 'hearsay:sees'
 /** The maximum number of failed members to report. Beyond it, the oldest failure is forgotten. */
 const MAX_LOST = 1_000
 /**
- * The report omits the names of the known members if there are more than this many, as an agent's
- * report does.
+ * The maximum number of known members that a report names. If there are more, the report omits the
+ * whole list. Agents use the same limit.
  */
 const MAX_KNOWN = 256
 

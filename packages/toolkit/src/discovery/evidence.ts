@@ -34,8 +34,10 @@ export function isConclusive({ failure, outcomes }: Round): boolean {
 
 /**
  * Whether a process that starts later can find this process through the source. The source must
- * list either our own address or the address of a member that we have joined. A list of only
- * loopback addresses also counts, so that startup on a single machine does not wait.
+ * list either our own address or the address of a member that we have joined.
+ *
+ * A new process may wait for this condition before it finishes joining. To avoid that wait on a
+ * single machine, a list of only loopback addresses always counts.
  */
 export function isListed({ outcomes }: Round): boolean {
   if (outcomes.some(({ result }) => result === 'self' || result === 'joined')) return true

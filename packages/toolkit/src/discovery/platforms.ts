@@ -27,7 +27,7 @@ export interface Circumstances {
 /**
  * Chooses the discovery method for `join: 'auto'` from the environment.
  * @throws HearsayError ERR_DISCOVERY on Kubernetes, ECS, Heroku and serverless platforms, if
- * neither HEARSAY_JOIN nor a coordinator is set
+ * neither HEARSAY_JOIN nor a coordinator is set. Tests and `next build` are exempt.
  */
 export function discover(
   environment: Environment,

@@ -45,10 +45,12 @@ const LOOKUP_TIMEOUT_MS = 10_000
  */
 const SUGGESTED_MS = 1_000
 /**
- * If one source lists every process, dead addresses from other sources should not delay joining.
- * But those sources may list an agent that has the only copy of the maps. So we wait for them until
- * this long after startup, which lets a DNS resolver retry a lost query after 5 s. We always wait
- * for their first lookup and join attempts, even if those take longer.
+ * How long after startup we wait for the other sources if one source already lists every process.
+ * Dead addresses in the other sources should not delay joining for long. But those sources may list
+ * an agent that has the only copy of the maps.
+ *
+ * The time allows a DNS resolver to retry a lost query after 5 s. We always wait for each source's
+ * first lookup and join attempts, even if they take longer.
  */
 const REDUNDANT_MS = 6_000
 /**
@@ -145,17 +147,17 @@ export class Search {
   }
 
   /**
-   * Whether we assume that a listed address has no process only because it refuses connections. A
-   * network outage could have the same effect.
+   * Whether a listed non-loopback address refuses connections, and we therefore assume that no
+   * process is there. That may be wrong, because a network outage can also cause refusals.
    */
   get isRefused(): boolean {
     return this.polls.some(({ refusedSince }) => refusedSince !== undefined)
   }
 
   /**
-   * Whether the listed addresses that refuse connections have done so for longer than `OUTAGE_MS`,
-   * so that a short network outage is ruled out. Also true if we do not rely on any such address
-   * (see `isRefused`).
+   * Whether listed addresses have refused connections for at least `OUTAGE_MS`, which rules out a
+   * short network outage as the cause. Also true if `isRefused` is false, because there is then
+   * nothing to rule out.
    */
   get hasOutlastedOutage(): boolean {
     return this.polls.every(
@@ -226,7 +228,7 @@ export class Search {
   }
 
   /**
-   * Whether we have just started, and every source lists only this process. We may then be the
+   * Whether we have just started, and no source has listed another process. We may then be the
    * restarted seed of a running cluster whose members are about to contact us. That is not a
    * concern if a source is a registry, because a registry would list those members.
    */

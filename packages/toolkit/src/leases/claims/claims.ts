@@ -22,7 +22,8 @@ export interface ClaimOptions {
   /**
    * How long to wait while the cluster cannot decide the claim. After that the call returns false
    * and logs a warning. By default the call waits until the process has joined, and then for
-   * `ttlMs`, but for at least 1 s and at most 90 s. Any timeout is capped at `ttlMs` plus 90 s.
+   * `ttlMs`, but for at least 1 s and at most 90 s. A timeout that you set is extended by up to 8 s
+   * while a new process rules out a network outage. Any timeout is capped at `ttlMs` plus 90 s.
    */
   readonly timeoutMs?: number | undefined
 }
@@ -66,8 +67,8 @@ const LONGEST_WAIT_MS = CLAIM_RETENTION_MS - 10_000
  */
 const MAX_IN_FLIGHT = 256
 /**
- * Once a key has more waiting `claim` calls than this, further calls for that key queue behind the
- * calls for other keys. So one busy key cannot starve the rest.
+ * Keeps one busy key from starving the other keys. A `claim` call is queued with lower priority if
+ * its key already has this many pending calls.
  */
 const QUIET_CALLS = 4
 /**

@@ -76,8 +76,9 @@ export class Backend implements Feature {
   private calls = 0
   /**
    * After a failed store call, this process stays out of the peers' lock queues until this time.
-   * Otherwise a hanging coordinator would make it hold up all other waiters whenever its turn came.
-   * The pause is twice as long as the failed call, and at most twice `ATTEMPT_MS`.
+   * Otherwise, whenever its turn came, the other waiters would be stuck behind its call to a
+   * hanging coordinator. The pause is twice as long as the failed call, and at most twice
+   * `ATTEMPT_MS`.
    */
   private skipsTurnsUntil = Number.NEGATIVE_INFINITY
   /**
@@ -213,8 +214,8 @@ export class Backend implements Feature {
     const hasJoined = view.statusOf(self.name)?.rank !== undefined
     const { isUnsure, hasResolved } = this.joining
     // A process normally has to finish joining before it can win a claim or lease. If every process
-    // uses the coordinator, this process only waits until `joinCluster` resolves. That gives it
-    // time to meet the reachable members.
+    // uses the coordinator, it is enough that `joinCluster` has resolved, which can happen earlier.
+    // Waiting for that gives this process time to meet the reachable members.
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)

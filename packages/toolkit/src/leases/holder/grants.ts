@@ -70,8 +70,8 @@ export class Grants {
    * Releases the leases that the store may have granted to unanswered requests. A release needs the
    * lease's token, so each request is first sent again to get that token.
    *
-   * Returns the names that other holders have. We keep remembering our requests for those names,
-   * because they may still reach the store later.
+   * Returns the names whose leases belong to other holders. Our requests for those names stay in
+   * `unanswered`, because a delayed copy may still reach the store.
    */
   private async withdraw(requests: readonly LeaseRequest[]): Promise<Set<string>> {
     const leases = await this.send(requests)

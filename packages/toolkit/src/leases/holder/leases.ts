@@ -18,8 +18,8 @@ const TICK_MS = 250
  */
 const STEP_MS = 2_500
 /**
- * A holder may block the event loop for this fraction of its lease, or for `STEP_MS` if that is
- * longer. If the `leaseMs` option is shorter than the store's lease, the fraction applies to the
+ * A holder may block the event loop for this fraction of the lease duration, or for `STEP_MS` if
+ * that is longer. The duration used here is the shorter of the store's lease and the `leaseMs`
  * option.
  */
 const STEP_SHARE = 0.4
@@ -207,9 +207,10 @@ export class Leases implements Feature, Holder {
     holding.extend(since, this.backend.leaseMs)
     this.holdings.add(holding)
     this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
-    // A late grant suggests that this process blocks its event loop for long periods. The renewal
-    // timer might then fire too late to keep the lease, so renew now. Include all leases, because a
-    // separate renewal of this one could occupy the connection that the others need.
+    // If a quarter of the lease has already passed, this process may be blocking its event loop for
+    // long periods. The renewal timer might then fire too late to keep the lease, so renew now.
+    // Include all leases, because a separate renewal of this one could occupy the connection that
+    // the others need.
     if (this.now() - since > this.backend.leaseMs / 4 && !this.hasOldGrant) {
       this.hasOldGrant = true
       void Promise.resolve().then(() => {
@@ -221,9 +222,9 @@ export class Leases implements Feature, Holder {
   }
 
   /**
-   * Releases a lease. If its work wrote to maps, this first sends those writes to the peers, and
-   * keeps renewing the lease meanwhile. Never rejects, because a lease that cannot be released
-   * expires.
+   * Releases a lease. If this process has written to maps since the grant, it first sends those
+   * writes to the peers, and keeps renewing the lease meanwhile. That step is skipped for a lost
+   * lease. Never rejects, because a lease that cannot be released expires.
    */
   async release(holding: Holding): Promise<void> {
     const { backend, writes } = this
