@@ -9,8 +9,8 @@ import { eachInSlices } from './listing.ts'
 /**
  * The outcome of one run of a scheduled job.
  *
- * - `undecided`: no process learned in time whether it had won the claim for the run, so the job
- *   probably did not run.
+ * - `undecided`: a process could not learn whether it had won the claim for the run, and no process
+ *   reported starting it. The job probably did not run.
  * - `lost`: the end of the run was never reported, for example because the process exited or became
  *   unreachable.
  */
@@ -214,8 +214,8 @@ export class JobRuns {
       }
       const next = this.oldest.pop()
       if (next === undefined) return
-      // Skip a stale entry. Since `oldest` was computed, any process may have dropped the run or
-      // reused its key for a new run.
+      // `oldest` is a cached list, so skip an entry that is out of date. Any process may since have
+      // deleted the run, or reused its key for a new run.
       if (!map.has(next.key) || timeOf(map.get(next.key)) !== next.at) continue
       await map.delete(next.key, { acks: 0 })
       return

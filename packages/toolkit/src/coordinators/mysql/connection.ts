@@ -10,7 +10,8 @@ export interface Driver {
 }
 
 /**
- * Driver options that override the application's settings for the format of queries and results.
+ * Driver options that override the application's settings. Most of them fix the format of queries
+ * and results.
  */
 const OWN_OPTIONS = {
   multipleStatements: true,
@@ -108,16 +109,16 @@ export class MysqlConnection implements SqlConnection<string> {
   }
 
   /**
-   * Does nothing, because the session's timeouts end the statement. Behind a proxy, a KILL could
-   * hit another client.
+   * Does not cancel the statement, because behind a proxy a KILL could hit another client. The
+   * session's short lock timeouts end a blocked statement instead.
    */
   cancel(): Promise<boolean> {
     return Promise.resolve(true)
   }
 
   /**
-   * Closes the connection. It sends the quit command first, so that the server does not count and
-   * log an aborted connection.
+   * Closes the connection. If the server has answered a query on it, we send the quit command
+   * first. The server would otherwise count and log an aborted connection.
    */
   close(): void {
     if (this.isClosed) return

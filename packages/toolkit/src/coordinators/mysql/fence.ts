@@ -39,8 +39,9 @@ interface LeaseRow {
   readonly name: string
   readonly leaseMs: number
   /**
-   * The key of the holder's connection pool in `watchers`. `fence` may need that pool to check that
-   * its transaction is open. A lease from version 0.7 or earlier has none.
+   * The key under which `watchers` stores the lease holder's connection pool. `fence` may need that
+   * pool to check that the application's transaction is open. Missing in a lease from version 0.7
+   * or earlier.
    */
   readonly watcher?: string
 }
@@ -147,7 +148,9 @@ async function checkTransaction(
 }
 
 /**
- * Checks that `fence` was called in an open transaction, using one of hearsay's own connections.
+ * Checks that `fence` was called in an open transaction. The check runs on one of hearsay's own
+ * connections.
+ *
  * `fence` has written a row to hearsay_fences, and has then read the lease at `readAt`. A commit
  * would have unlocked that row. So if the row is still locked, and was not rewritten after
  * `readAt`, both statements ran in a transaction that is still open.

@@ -131,9 +131,9 @@ export class MysqlLeases implements LeaseStore {
       schema = found
       return acquireSql(wantedSql(wanted), app, leaseMs)
     }, signal)
-    // An earlier attempt may already have won a lease for this holder. If its row was locked, this
-    // attempt has skipped it, and the lease may expire soon. So count a lease as won only if it has
-    // the new expiry.
+    // Count a lease as won only if this attempt has extended it. The holder may still own a lease
+    // from an earlier attempt. If that lease's row was locked, our UPDATE skipped it, and the lease
+    // may expire soon.
     const won = rows.filter((row) => row.is_own === '1' && +row.expiry >= +least.expiry)
     if (won.length > 0) this.database.expectRenewals()
     this.idleFences.close(rows.filter((row) => row.is_free === '1').map(({ id }) => id))

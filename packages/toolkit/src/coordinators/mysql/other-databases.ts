@@ -11,8 +11,8 @@ const OTHERS = `
   ORDER BY 1 LIMIT ${MAX_DATABASES}`
 
 /**
- * Warns once about each other database on the server in which a process of this application is
- * running. It checks at most `MAX_DATABASES` databases.
+ * Warns if a process of this application uses another database on the same server. It warns once
+ * per database. It checks at most `MAX_DATABASES` databases, and only those that our user can see.
  */
 export async function checkOtherDatabases(
   database: Database,

@@ -22,7 +22,8 @@ class HiddenCertificateError extends Error {}
  * Patches a client to use TLS if the server offers it, or to verify a certificate against an IP
  * address. The options decide which patch applies, if any. Call it before the client has read the
  * server's greeting.
- * @returns A test for login errors. If it returns true, log in again with an unpatched client.
+ * @returns A function that takes a login error, and returns true if the caller should retry with an
+ * unpatched client.
  */
 export function adjustTls(client: Client, options: ConnectionOptions): (error: unknown) => boolean {
   const { ssl, host = '' } = options

@@ -53,8 +53,8 @@ export function postgresCoordinator(
       warn,
     )
     const leases = new PostgresLeases(database, app, leaseMs)
-    // End frozen transactions even if no process wants their lease, because they also hold locks on
-    // the application's rows.
+    // End a frozen holder's fenced transaction even if no process wants its lease. The transaction
+    // may also hold locks on the application's rows.
     const endFences = (): Promise<void> => endIdleFences(database, { app, leaseMs })
     return {
       leases,

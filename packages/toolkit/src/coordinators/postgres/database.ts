@@ -25,9 +25,9 @@ export function createDatabase(
       name: 'PostgreSQL',
       createConnection: (lost) =>
         new PostgresConnection(createClient(), cancelRequests, route, lost),
-      // If the server does not answer, name a full pooler as the likely cause in two cases: we know
-      // that we are behind a pooler, or a login has succeeded but no statement has been answered
-      // yet.
+      // If the server does not answer, the error message suggests that a pooler has run out of
+      // connections. It does so if we know that we are behind a pooler. It also does so if a login
+      // has succeeded, but no statement has ever been answered.
       suspect: () => ((route.isDirect ?? !route.hasLoggedIn) ? undefined : FULL_POOLER),
       prepare: (send) => prepareTables(send, choice),
       conflicts: CONFLICTS,

@@ -19,8 +19,8 @@ export function loadDriver(importDriver?: () => Promise<unknown>): Promise<Drive
     entryPoint: 'postgres',
     // Older releases of pg lack `unref`, so an idle connection would keep the process from exiting.
     isUsable: ({ Client }) => 'unref' in Client.prototype,
-    // The check above also accepts pg 8.7 and 8.8. We ask for 8.9, because those two crash the
-    // process if the password is missing.
+    // `isUsable` also accepts pg 8.7 and 8.8. The message still names 8.9 as the minimum, because
+    // those two releases crash the process if the password is missing.
     needed: 'PostgreSQL as a coordinator needs the package pg, 8.9 or later',
   })
 }
@@ -53,8 +53,8 @@ export function createClient(driver: Driver, config: ClientConfig): ConfiguredCl
 }
 
 /**
- * Adds a certificate check that handles IPv6 addresses. Passing it in the option `ssl` would not
- * work, because a URL overrides that option. So we patch the client after creating it.
+ * Adds a certificate check that handles IPv6 addresses. We patch the client after creating it,
+ * because TLS parameters in a URL would override a check passed in the option `ssl`.
  */
 function matchIPv6({ connection }: { readonly connection?: object }): void {
   const { ssl = false } = (connection ?? {}) as { ssl?: boolean | object }

@@ -138,9 +138,9 @@ function isHeldSql({ token }: Grant): string {
 }
 
 /**
- * Builds SQL that tests whether row-level security kept `fence` from locking the lease's row. A
- * missing row proves nothing, because expired leases get deleted. So we also try to lock the row
- * that identifies the store, which is never deleted.
+ * Builds SQL that tests whether row-level security kept `fence` from locking the lease's row. If we
+ * cannot see that row, it may be hidden, or it may have expired and been deleted. To tell these
+ * cases apart, we try to lock the row that identifies the store, which is never deleted.
  */
 function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Grant): string {
   const rowNamed = `SELECT FROM ${table} WHERE app = ${literal(app)} AND name =`

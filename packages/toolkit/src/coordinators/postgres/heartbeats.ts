@@ -40,8 +40,8 @@ type Activity = Record<Column, string> & Partial<Record<'state' | 'query', strin
 interface FencedSession {
   readonly session: Session
   /**
-   * The idle timeout that the application has set for its session, or 0. Heartbeats stop early
-   * enough that this timeout still takes effect.
+   * The session's idle timeout before `fence` changed it, or 0 if it had none. Heartbeats reset
+   * that timeout, so we stop them shortly before it would have expired without them.
    */
   readonly ownMs: number
   /**
@@ -68,9 +68,9 @@ interface WatchedTransaction extends FencedSession {
 }
 
 /**
- * Sends heartbeats that keep this process's fenced transactions from timing out. They continue
- * after a voluntary release of the lease. They stop if a lease is lost, or if the application seems
- * to have forgotten to end the transaction.
+ * Sends heartbeats that keep this process's fenced transactions from timing out. They stop if a
+ * lease is lost. After a voluntary release they continue, until the application seems to have
+ * forgotten to end the transaction.
  */
 export class Heartbeats {
   readonly id = randomUUID()
@@ -105,8 +105,9 @@ export class Heartbeats {
   }
 
   /**
-   * Stops the heartbeats if the released lease was lost. A poll cannot detect that, because in the
-   * database a lost lease looks the same as a voluntary release.
+   * Called when this process releases a lease. If the process had already lost that lease, this
+   * stops the heartbeats of the transactions that it fenced. A poll cannot detect the loss, because
+   * the database records it like a voluntary release.
    */
   released({ name, token, isLost }: ReleasedLease): void {
     if (isLost !== true) return

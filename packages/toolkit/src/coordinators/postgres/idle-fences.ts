@@ -1,6 +1,6 @@
 // The fenced transaction of a frozen or vanished holder would block its lease for hours, so the
-// other processes close that connection. A holder that still renews its lease is never touched,
-// however long its transaction is idle.
+// other processes close that connection. They leave a transaction alone while all its leases are
+// still held, however long it is idle.
 import { STILL_AT_WORK } from '../database/idle-fences.ts'
 import type { Database, Statement } from './database.ts'
 
@@ -11,8 +11,8 @@ import type { Database, Statement } from './database.ts'
 const keySql = (seed: string): string => `hashtextextended(
   concat_ws(chr(10), lease.tableoid, lease.app, lease.name, lease.token), ${seed})`
 /**
- * `fence` publishes its `idleTimeoutMs` to other sessions by taking a second advisory lock. This
- * constant is that lock's first key, and the timeout is its second.
+ * `fence` shows its `idleTimeoutMs` to other sessions by taking an extra advisory lock, which they
+ * can read in `pg_locks`. The lock's key is a pair: this constant and the timeout.
  */
 const TIMEOUT_CLASS = 7947
 
@@ -22,22 +22,22 @@ const TIMEOUT_CLASS = 7947
  */
 export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
 /**
- * A transaction counts as forgotten once the application has not used it for this many times
+ * A fenced transaction counts as forgotten once the application has not used it for this many times
  * `leaseMs`. Without this limit, heartbeats would keep it open, and it would block its released
  * lease forever.
  *
- * A forgotten transaction gets heartbeats with the text `FORGOTTEN`. Once one of its leases has
- * also been over for this long, a process that wants that lease may end the transaction. Once all
- * its leases have been over for this long, the heartbeats stop, and the server's timeout ends the
- * transaction.
+ * A forgotten transaction gets heartbeats with the text `FORGOTTEN`. If one of its leases ended at
+ * least that long ago, a process that wants the lease may end the transaction. If all its leases
+ * ended that long ago, the heartbeats stop, and the server's timeout ends the transaction.
  */
 export const FORGOTTEN_LEASES = 8
 export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
 
 /**
  * Builds SQL that takes the advisory locks by which other sessions recognize a fenced transaction.
- * If `fence` was given an `idleTimeoutMs`, the key uses a different hash seed. That hides the
- * transaction from version 0.6, which would ignore the timeout and end it after `leaseMs`.
+ * If `fence` was given an `idleTimeoutMs`, the lease's lock key is hashed with a different seed.
+ * That hides the transaction from hearsay 0.6, which would ignore the timeout and end the
+ * transaction after `leaseMs`.
  */
 export function markSql(timeoutMs: string | undefined): string {
   const lock = (key: string): string => `pg_try_advisory_xact_lock_shared(${key})`
@@ -102,8 +102,8 @@ export const fencesSql = (schema: string, condition: string): string => `(
   GROUP BY pid, seed HAVING count(seed) > 0) AS fences
   JOIN pg_stat_activity AS activity ON activity.pid = fences.pid AND datname = current_database()`
 
-// Finds and ends idle fenced transactions in one statement, so that a session cannot begin other
-// work in between.
+// Finds and ends idle fenced transactions. One statement does both, which leaves a session almost
+// no time to begin other work in between.
 //
 // A session that is waiting for its client to read or send data is treated as idle too. PostgreSQL
 // reports it as `active`, and applies no timeout to it.
@@ -127,8 +127,9 @@ const endSql = (schema: string): string => `
         = (activity.pid, 'advisory', ${TIMEOUT_CLASS}, 2)) END AS idle_ms) AS terms`
 
 /**
- * Ends the fenced transactions that wait for their client although their lease is over, and warns
- * about any that stay open for another reason.
+ * Ends the fenced transactions whose lease is over and that have been idle for too long. The limit
+ * is the transaction's `idleTimeoutMs`, or else `leaseMs`. It may warn about a transaction that is
+ * still open twice `leaseMs` after its lease ended.
  * @param names the leases to check. Default: all leases of the application
  */
 export async function endIdleFences(

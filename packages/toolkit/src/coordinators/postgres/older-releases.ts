@@ -11,8 +11,9 @@ import { LISTED_MS } from '../database/discovery.ts'
 export const ENDS_FENCES = '+fences'
 
 /**
- * The name of the row that marks an older release. It cannot collide with a lease, because stored
- * names never contain a lone backslash.
+ * The name of a marker row in hearsay_leases, which shows that a process of version 0.5 or earlier
+ * is running. No lease can have this name, because a backslash in a lease's stored name is always
+ * followed by `u`.
  */
 const NAME = "chr(92) || 'older'"
 
@@ -22,8 +23,8 @@ export const noteOlderSql = (schema: string): string => `
   ON CONFLICT (app, name) DO UPDATE SET expires_at = excluded.expires_at`
 
 /**
- * Builds SQL that tests whether the application has a running process of version 0.5 or earlier.
- * The enclosing query must provide `lease.app`.
+ * Builds SQL that tests whether a process of version 0.5 or earlier was seen in the member table
+ * within the last `LISTED_MS`. The enclosing query must provide `lease.app`.
  */
 export const hasOlderSql = (table: string): string => `EXISTS (
   SELECT FROM ${table} AS older

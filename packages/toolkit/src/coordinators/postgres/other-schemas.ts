@@ -37,8 +37,9 @@ export async function usesOf(
   return rows.map(({ used, live }) => ({ isUsed: used === 't', isLive: live === 't' }))
 }
 
-// Lists the other schemas with hearsay's tables. Views are ignored: while an operator moves the
-// tables to a new schema, the old one has views of them, so both schemas have the same data.
+// Lists the other schemas in which our role may read hearsay's tables. Views are ignored: while an
+// operator moves the tables to a new schema, the old one has views of them, so both schemas have
+// the same data.
 const OTHERS = `
   SELECT quote_ident(nspname) AS schema
   FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace

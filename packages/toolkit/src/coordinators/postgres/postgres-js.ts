@@ -14,8 +14,8 @@ interface Query {
 
 interface Connection {
   /**
-   * Identifies the connection's current transaction: a new function for each one, and null between
-   * transactions.
+   * Identifies the connection's current transaction. The driver stores a new function here for each
+   * transaction, and null between transactions. We only compare its identity.
    */
   readonly reserved: object | null
   execute(query: Query): unknown

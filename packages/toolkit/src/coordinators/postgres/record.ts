@@ -2,8 +2,8 @@ import type { RecordRow, RecordTable } from '../database/registry.ts'
 import type { Database, Statement } from './database.ts'
 
 /**
- * The name of the row in hearsay_leases that identifies this lease store. It cannot collide with a
- * lease, because stored names never contain a lone backslash.
+ * The name of the row in hearsay_leases that identifies this lease store. No lease can have this
+ * name, because a backslash in a lease's stored name is always followed by `u`.
  */
 export const RECORD_NAME = "chr(92) || 'store'"
 

@@ -22,8 +22,8 @@ export interface SchemaChoice {
   /** The schema that was asked for. Without one, the search path decides. */
   readonly schema: string | undefined
   /**
-   * Prisma's URL parameter `schema`, which does not choose hearsay's schema. We keep it only to
-   * warn if the search path leads to a different one.
+   * The URL parameter `schema`, which Prisma uses. It does not choose hearsay's schema. We keep it
+   * only to warn if the search path puts hearsay's tables in another schema.
    */
   readonly ignored: string | undefined
   readonly app: string

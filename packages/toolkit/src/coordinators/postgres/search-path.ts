@@ -33,9 +33,9 @@ export interface Candidates {
   /** The names of the schemas to try, in this order. */
   readonly names: readonly string[]
   /**
-   * The schema to name in a warning about an ignored `SET search_path`. That SET leads to this
-   * schema, but we prefer the schema that a new session would use. Undefined if no warning is
-   * needed, for example because the application already has rows in the preferred schema.
+   * The schema that a `SET search_path` selected for this session. We prefer the schema that a new
+   * session would use, and warn that the SET was ignored. Undefined if no warning is needed, for
+   * example because the application already has rows in the preferred schema.
    */
   readonly passedOver?: string | undefined
 }
