@@ -39,12 +39,12 @@ const TICK_MS = 500
 const BUSY_TICK_MS = 100
 
 /**
- * Connects the vote's state machine, which does no I/O, to the node.
+ * Connects the node to the state machine that decides claims and leases by vote. That machine does
+ * no I/O of its own.
  *
- * - Inputs: it passes messages, membership changes and ticks to the machine. Other classes pass
- *   theirs mostly through `call` and `run`.
- * - Outputs: it is the machine's `Host`, and so provides the clocks and the process list, and sends
- *   the machine's messages and announcements.
+ * The driver passes messages, membership changes and ticks to the machine. Other classes pass their
+ * inputs mostly through `call` and `run`. The driver is also the machine's `Host`: it provides the
+ * clocks and the process list, and sends the machine's messages and announcements.
  */
 export class Driver implements Feature, Host {
   readonly leaseMs: number
@@ -162,8 +162,9 @@ export class Driver implements Feature, Host {
   }
 
   /**
-   * The minimum number of acceptors for a decision. Processes of versions 0.1 and 0.2 count towards
-   * the `minimum` option but vote separately, so they are subtracted.
+   * The minimum number of acceptors for a decision. The `minimum` option also counts processes of
+   * versions 0.1 and 0.2. Those processes are never acceptors and hold a separate vote, so their
+   * number is subtracted here.
    */
   minimum(): number {
     return Math.max(1, this.node.minimum - this.processes.older.length)
@@ -209,9 +210,9 @@ export class Driver implements Feature, Host {
   }
 
   /**
-   * Whether the peers' vote is unused, because this process gets its claims and leases from a
-   * coordinator and no process is still switching stores. In that case there is no need to warn
-   * when the voting processes lose their records of claims.
+   * Whether claims and leases are stored in a coordinator, so that the peers' own records of claims
+   * can be lost without a warning. False while any joined process reports that it is switching
+   * between the peers and a coordinator.
    */
   private get isUnused(): boolean {
     const { self, state, view } = this.node

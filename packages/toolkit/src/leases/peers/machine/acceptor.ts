@@ -32,17 +32,17 @@ export class Acceptor {
    */
   sealedAt = Number.NEGATIVE_INFINITY
   /**
-   * True if this process was stalled for so long that the other processes may have given up on it
-   * and started a new epoch without it (a recovery).
+   * True if this process was stalled for so long that the other processes may have considered it
+   * failed, and started a new epoch without it (a recovery).
    */
   isDoubtful = false
   private readonly host: Host
   private readonly epochs: Epochs
   private readonly claims: ClaimLog
   /**
-   * The number of the latest proposal whose proposer we have told about our last long stall, or 0.
-   * That proposer checks whether we missed an epoch during the stall. So `isDoubtful` can be
-   * cleared when we install the proposed epoch.
+   * The number of the latest proposed epoch whose proposer knows about our last long stall, or 0.
+   * Before that epoch begins, its proposer checks whether we missed another epoch during the stall.
+   * So installing the proposed epoch clears `isDoubtful`.
    */
   private doubtReportedTo = 0
   private wokeAt = Number.NEGATIVE_INFINITY
@@ -83,10 +83,10 @@ export class Acceptor {
   }
 
   /**
-   * After a long stall, asks the leader whether our epoch is still current. The other processes may
-   * have started a new epoch without us, but they would have involved a working leader. The
-   * question is sent as a renewal request. If the leader confirms it in our epoch and reports no
-   * stall of its own, we have missed nothing.
+   * After a long stall, asks the leader whether our epoch is still current, because the other
+   * processes may have started a new one meanwhile. The question is sent as a renewal request. A
+   * leader that has not stalled would know of a new epoch. So if the leader confirms the renewal in
+   * our epoch and reports no stall of its own, we have missed nothing.
    */
   askAboutDoubt(): void {
     const { host, epoch } = this
@@ -131,7 +131,7 @@ export class Acceptor {
 
   /**
    * Drops this acceptor's leases. Called once a majority of a later epoch's acceptors has taken
-   * over the leases, if this process is not an acceptor of that epoch.
+   * over the leases, unless this process is an acceptor of the current epoch.
    */
   retire(): void {
     this.table = new LeaseTable()

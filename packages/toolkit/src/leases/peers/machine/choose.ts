@@ -50,8 +50,8 @@ export function chooseAcceptors(
   fill(count, staying, isWanted)
   // If the leader is the only acceptor so far, add a lease holder, even one that often blocks its
   // event loop. As one of two acceptors, the holder can renew with its own vote if the leader
-  // fails. Otherwise it would need a new epoch first, which takes a busy process longer than its
-  // lease lasts.
+  // fails. Otherwise it would have to start a new epoch first. A busy process needs so long for
+  // that change that its lease would expire.
   //
   // Skip a holder that blocks for so long that it loses its leases anyway. Adding it would only
   // delay their expiry.

@@ -21,8 +21,8 @@ export interface ClaimRecord {
 interface Origin {
   readonly id: string
   /**
-   * Our log has every claim record that the process `id` wrote up to this sequence number, or a
-   * newer record for the same key.
+   * Our log is up to date with the records of the process `id` up to this sequence number. It has
+   * each of them, unless the record was replaced by a newer one or is past its retention time.
    */
   known: number
   records: number
@@ -68,7 +68,8 @@ export class ClaimLog {
   bytes = 0
   /**
    * The log's latest position, which is also the cursor of a reader that is up to date. Each write
-   * advances it, and so does `Replication.shareTokens`.
+   * advances it. `Replication.shareTokens` also takes a position, so that readers copy fencing
+   * tokens together with the claims.
    */
   end = 0
   private readonly own: Origin

@@ -52,8 +52,8 @@ export function halfOf({ acceptors, minimum }: Epoch): number {
 }
 
 /**
- * The number of votes needed to expire a lease or end an epoch. A majority overlaps with any half
- * of the acceptors.
+ * The number of acceptors needed to expire a lease, or to end an epoch without the risk of losing
+ * its decisions. A majority overlaps with any half of the acceptors.
  */
 export function majorityOf({ acceptors }: Epoch): number {
   return Math.floor(acceptors.length / 2) + 1

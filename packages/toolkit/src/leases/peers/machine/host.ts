@@ -2,8 +2,9 @@ import type { History } from './epochs.ts'
 import type { Message } from './messages.ts'
 
 /**
- * How this process sees another one. `unreachable`: no link works. `stuck`: its event loop is
- * blocked. `absent`: gossip does not list it, or lists a different process under its name.
+ * How this process sees another one. `unreachable`: no link works, or gossip has reported a failure
+ * that is still unconfirmed. `stuck`: its event loop is blocked. `absent`: gossip does not list it
+ * for any other reason, or lists a different process under its name.
  */
 export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
 
@@ -15,8 +16,8 @@ export interface Peer {
   readonly id: string
   readonly host: string
   /**
-   * Whether the process has finished joining, and no longer suspects that an outage hides older
-   * processes from it.
+   * Whether the process has finished joining. It stays false while the process suspects that a
+   * network outage has kept it from finding processes that started earlier.
    */
   readonly isReady: boolean
   readonly isLeaving: boolean
@@ -44,8 +45,8 @@ export interface Host {
   now(): number
   /**
    * The clock with which a lease holder decides when to stop. The monotonic clock may stand still
-   * while the machine is suspended, so this clock adds any forward jumps of the wall clock. It can
-   * still miss a suspension if the wall clock was set back meanwhile.
+   * while the machine is suspended, so this clock adds the wall clock's forward jumps, except for
+   * very small ones. It can still miss a suspension if the wall clock was set back meanwhile.
    */
   holderNow(): number
   wallNow(): number
@@ -64,7 +65,8 @@ export interface Host {
   mayHaveMissedOthers(): boolean
   statusOf(id: string): Status
   /**
-   * Whether gossip says that the process has stored claims. Releases before 0.5 do not gossip this.
+   * Whether gossip says that the process has held copies of claims. Releases before 0.5 do not
+   * gossip this.
    */
   hasClaims(id: string): boolean
   /**
@@ -78,16 +80,17 @@ export interface Host {
    */
   announce(history: History | undefined): void
   /**
-   * Tells all processes that the current leader has received the claims that this process won or
-   * stored under other leaders. After a network split heals, processes wait for these announcements
-   * before they make new claims.
+   * Tells all processes that the current leader has received this process's claims from earlier
+   * epochs. When a network split heals, the processes that switch leaders wait for these
+   * announcements before they make new claims. Otherwise their new leader could grant a key that is
+   * already taken.
    * @param lineage the current epoch's `lineage`, which identifies the leader's side of the split
    */
   announceMerged(lineage: number): void
   /**
-   * Says to which side of a network split the given process has delivered its claims. The result is
-   * the `Epoch.lineage` of that side, as last announced with `announceMerged`. It is undefined if
-   * the process has announced nothing, as is always so with hearsay 0.3.
+   * Returns the `Epoch.lineage` that a process last announced with `announceMerged`. After a
+   * network split, this shows which side's leader has received that process's claims. The result is
+   * undefined if the process has announced nothing. hearsay 0.3 never announces it.
    */
   mergedInto(id: string): number | undefined
   /**

@@ -19,9 +19,9 @@ const MAX_LEASE_BYTES = 10 * 2 ** 20
  */
 const LONGEST_CHAIN = 3
 /**
- * How often the leader repeats each of two checks. First, while requests queue for a lease, it asks
- * the holder whether it still holds that lease. Second, it compares the fencing tokens of its
- * leases with those that the other side of a network split has granted.
+ * The minimum interval for two checks that the leader repeats. First, when a queued request is
+ * retried, the leader asks the holder whether it still holds the lease. Second, the leader compares
+ * the fencing tokens of its leases with those that the other side of a network split has granted.
  */
 const CHECK_INTERVAL_MS = 1_000
 
@@ -186,7 +186,7 @@ export class Leader {
   /**
    * After a network split, sends each lease holder the fencing token with which the other side
    * granted the same name. A holder whose own token is lower then stops its work. The lease stays
-   * in the table until the holder has released it.
+   * in the table until it is released or expires.
    */
   private tellOvertaken(): void {
     const { host, table } = this
@@ -252,8 +252,8 @@ export class Leader {
 
   /**
    * Sends a decision to the acceptors for their votes, either as one message that passes from
-   * acceptor to acceptor, or to each acceptor separately. Returns whether every acceptor will see
-   * the decision.
+   * acceptor to acceptor, or to each acceptor separately. Returns whether the decision was
+   * addressed to all acceptors.
    */
   private propose(
     client: string,

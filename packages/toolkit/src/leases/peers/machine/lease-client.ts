@@ -165,7 +165,8 @@ export class LeaseClient {
 
   /**
    * Sends a renewal. When a quorum has replied, it extends each of the leases that has not expired
-   * meanwhile, and calls `done`. Returns a function that cancels the renewal.
+   * meanwhile, and calls `done`. If new acceptors must first grant one of the leases again, it
+   * waits for that grant too. Returns a function that cancels the renewal.
    */
   renew(tickets: readonly Ticket[], done: () => void): () => void {
     const renewal = { tickets, since: this.host.holderNow(), done }
@@ -216,9 +217,10 @@ export class LeaseClient {
     for (const [name, ticket, token] of leases) {
       const known = this.tickets.get(ticket)
       if (known !== undefined && this.held.has(known)) {
-        // A higher token than our work uses normally means that another holder got the lease during
-        // a network split. Our lease is then lost. But requesting a held lease again can also raise
-        // its token. So ignore our own latest token, and any token while such a request is pending.
+        // If the reported token is higher than the one that our work uses, another holder has
+        // probably got the lease during a network split. Our lease is then lost. But requesting a
+        // held lease again can also raise its token. So ignore our own latest token, and any token
+        // while such a request is pending.
         const isOwn = token === known.token || known.request !== undefined
         known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())
@@ -258,10 +260,10 @@ export class LeaseClient {
   }
 
   /**
-   * Stops this process from requesting new leases for the length of one lease. Called when a
-   * network split heals and this process switches to a leader that does not know the leases granted
-   * on our side of the split. During the pause, the holders of those leases register them with that
-   * leader, or the leases expire.
+   * Stops this process from requesting new leases for the length of one lease. Called when this
+   * process switches to a leader that may not know the leases granted so far, as when a network
+   * split heals. During the pause, the holders of those leases register them with that leader, or
+   * the leases expire.
    */
   holdBack(): void {
     this.heldBackUntil = this.host.now() + this.host.leaseMs
@@ -296,8 +298,9 @@ export class LeaseClient {
   tick(): void {
     const now = this.host.holderNow()
     for (const ticket of this.held) this.dropIfOver(ticket, now)
-    // Repeat only the first queued request for each name, because there may be thousands. That one
-    // request also keeps the leader from dropping our other requests for the name.
+    // There may be thousands of queued requests, so repeat only the first one for each name. That
+    // also keeps the leader from dropping our other requests for the name. A request that does not
+    // queue, or that is waiting for a fresher grant, is repeated regardless.
     const names = new Set<string>()
     for (const ticket of this.requesting) {
       const { request, name } = ticket
@@ -365,8 +368,8 @@ export class LeaseClient {
   }
 
   /**
-   * Releases a lease that its holder has stopped renewing. It would not expire at the acceptors,
-   * because renewals of this process's other leases extend it too.
+   * Releases a lease that its holder has stopped renewing. Without the release, it could stay alive
+   * at the acceptors, because each renewal there extends all of this process's leases.
    */
   private dropIfOver(ticket: Ticket, now: number): void {
     if (now < ticket.stamp + ticket.leaseMs) return
