@@ -79,8 +79,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * How long the main thread has been blocked, or how long it was last blocked, in ms. It is 0
-   * while the event loop runs on time.
+   * How long the main thread was just blocked, in ms. The value returns to 0 once the event loop
+   * runs on time again.
    */
   get lagMs(): number {
     return this.node.lag.ms
@@ -114,8 +114,8 @@ export class Cluster implements AsyncDisposable {
   /** The `health` event reports each change of the health status, or of the reasons for it. */
   on(event: 'health', listener: (health: Health) => unknown, options?: ListenerOptions): Stop
   /**
-   * The `error` event receives errors thrown by listeners and singletons. Without an `error`
-   * listener, they are logged.
+   * The `error` event receives errors that no caller can catch, such as those thrown by listeners,
+   * singletons and shutdown hooks. Without an `error` listener, they are logged.
    */
   on(
     event: 'error',
@@ -142,7 +142,7 @@ export class Cluster implements AsyncDisposable {
    * Resolves once the given number of processes have joined, including this one. By then, this
    * process can reach the subscriptions and handlers that each of them registered right after
    * joining, before its next `await`. Agents and other programs are not counted.
-   * @throws HearsayError ERR_TIMEOUT, ERR_CLOSED
+   * @throws HearsayError ERR_CONFIG, ERR_TIMEOUT, ERR_CLOSED
    */
   ready(wanted: ReadyOptions): Promise<void> {
     return untilReady(this.node, wanted)
@@ -221,10 +221,10 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Keeps `run` running on exactly one of the processes that call this method. It stays on that
-   * process until the process leaves or cannot renew its lease. Then `signal` aborts, and another
-   * process takes over. In a long partition it can run on each side, unless `minimum` or a
-   * coordinator prevents it. If `run` throws, it is restarted after a pause. If it returns, it does
-   * not run again until another process takes over. A second registration with the same name
+   * process until the process stops the singleton, leaves or loses its lease. Then `signal` aborts,
+   * and another process takes over. In a long partition it can run on each side, unless `minimum`
+   * or a coordinator prevents it. If `run` throws, it is restarted after a pause. If it returns, it
+   * does not run again until another process takes over. A second registration with the same name
    * replaces the first.
    * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_OVERLOAD, ERR_CLOSED
    */
@@ -310,9 +310,10 @@ export class Cluster implements AsyncDisposable {
   /**
    * Shuts the process down gracefully on `SIGTERM` or `SIGINT`. The process reports that it is not
    * ready, closes the given servers, finishes its requests and jobs, disconnects its clients,
-   * leaves the cluster and exits. That takes up to `delayMs` plus `drainTimeoutMs`. Call this
-   * before the servers get their first connection. With Fastify, pass the application itself, so
-   * that its `onClose` hooks run.
+   * leaves the cluster and exits. The time limit is `delayMs` plus `drainTimeoutMs`. If that limit
+   * is reached, the remaining steps still get a short time to finish. Call this before the servers
+   * get their first connection. With Fastify, pass the application itself, so that its `onClose`
+   * hooks run.
    * @throws HearsayError ERR_CONFIG, ERR_CLOSED
    */
   shutDownOnSignal(
@@ -325,8 +326,8 @@ export class Cluster implements AsyncDisposable {
   /**
    * Leaves the cluster: sends queued messages, hands over state, notifies the other members and
    * closes all connections. This is quick unless work has to finish or state has to move, which may
-   * take up to `drainTimeoutMs`. That limit includes the search for a process that can take over
-   * the last copy of the claims. The promise never rejects.
+   * take up to `drainTimeoutMs`. If only this process remembers which keys were claimed, it may
+   * spend part of that time searching for a successor. The promise never rejects.
    */
   leave(): Promise<void> {
     return this.node.stop()

@@ -11,8 +11,8 @@ type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], '
   RateLimitOptions
 
 /**
- * The type annotation makes our generated declarations refer to the package's main entry point,
- * which has types.
+ * The base class of our limiter. The annotation makes our generated declarations take its type from
+ * the main entry point of rate-limiter-flexible, which has type declarations.
  */
 const Store: typeof RateLimiterStoreAbstract = StoreAbstract
 const HOST_OPTIONS = [

@@ -142,7 +142,7 @@ function copyOf(bytes: Uint8Array): Uint8Array {
 
 /**
  * Outside production, freezes a value that several listeners share, so that an accidental change is
- * noticed.
+ * noticed. Byte arrays cannot be frozen, and stay writable.
  */
 export const share =
   process.env['NODE_ENV'] === 'production' ? (value: unknown): unknown => value : frozen
@@ -255,8 +255,8 @@ function isPlainAt(value: unknown, depth: number, anyNumber: boolean, path?: str
 }
 
 /**
- * Whether JSON would lose the object's content, because it is an iterator or has methods but no
- * fields.
+ * Whether JSON would lose the object's content. That is the case for any async iterable, and for an
+ * object that has no enumerable fields but is iterable or inherits methods from a class.
  */
 function hidesContent(value: object): boolean {
   if (Array.isArray(value) || types.isBoxedPrimitive(value)) return false

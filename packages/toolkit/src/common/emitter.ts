@@ -67,7 +67,8 @@ export class Emitter<Arguments extends readonly unknown[]> {
 
   /**
    * @param failed called when a listener throws or rejects
-   * @param slices is notified of each listener that returns a promise
+   * @param slices the scheduler that limits how many async callbacks start at once. It is notified
+   * whenever a listener returns a promise.
    */
   constructor(failed: (error: unknown) => void, slices?: { countAsync(): void }) {
     this.failed = failed

@@ -47,8 +47,8 @@ export const errorCodes = [
    */
   'ERR_MEMBER_GONE',
   /**
-   * The target member has no handler with that name, no process with that handler can own the key,
-   * or an object has no such method.
+   * The target member has no handler with that name, or no process with that handler can own the
+   * key. For objects, the method does not exist, or no reachable process defines the objects.
    */
   'ERR_NO_HANDLER',
   /**
@@ -64,8 +64,9 @@ export const errorCodes = [
   /** No longer thrown: a second singleton with the same name replaces the first. */
   'ERR_SINGLETON',
   /**
-   * The lease of a lock, singleton or object expired or passed to another process before the work
-   * ended. The code is also used when a fenced transaction is used after it has ended.
+   * The lease of a lock, singleton or object was lost before the work ended, for example because it
+   * expired or passed to another process. The code is also used when a fenced transaction is used
+   * after it has ended or lost its connection.
    */
   'ERR_LEASE_LOST',
   /** The coordinator cannot be used. The message says why. */

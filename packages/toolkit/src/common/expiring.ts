@@ -7,9 +7,9 @@ import type { Budget } from '@hearsay/memberlist/links'
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
 /**
- * A map may grow to this many entries even if others have used up the shared memory budget. A
- * smaller map can still evict: when it reaches its own size limit, or when an entry grows while the
- * budget is used up.
+ * A map may grow to this many entries even if the shared memory budget is used up. There are two
+ * exceptions: the map's own size limit still applies, and storing an entry that needs extra bytes
+ * can still evict an entry.
  */
 const MIN_ENTRIES = 256
 
@@ -47,8 +47,8 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   private cursor = this.entries.entries()
 
   /**
-   * @param bound the maximum number of entries. When the map is full or its budget is exhausted, an
-   * insert samples a few entries and evicts the one among them that expires first.
+   * @param bound the maximum number of entries, which a small `budget` can lower. When the map is
+   * full (see `isFull`), an insert samples a few entries and evicts the one that expires first.
    */
   constructor(bound: number, budget?: EntryBudget) {
     const fitting = budget ? (budget.part * budget.share.maxBytes) / budget.entryBytes : bound

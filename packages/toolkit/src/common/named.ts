@@ -5,19 +5,21 @@ import { repeatWhile } from './ticks.ts'
 /** The cache does not look for unused objects until it holds this many strong references. */
 const SWEEP_THRESHOLD = 10_000
 /**
- * How many objects a sweep checks at each call of `keep`, so that no single call checks them all.
+ * The search for unused objects checks this many objects each time an object is stored. It works in
+ * small steps so that no single call has to check the whole cache.
  */
 const SWEEP_STEP = 8
 /**
- * How many objects the background timer checks each second while the cache is large. Without the
- * timer, sweeping would stop when the application stops calling `keep`.
+ * While the cache is large, a timer checks this many objects per second to find unused ones.
+ * Without the timer, that search would stop when the application stops storing objects.
  */
 const SWEEP_PER_SECOND = 4_000
 
 /**
  * A cache of topics, presences, maps or limiters by name. An application may create one for each
- * user and never use it again. Unused objects are therefore held only weakly: they can be garbage
- * collected, but while the application has a reference, the same name returns the same object.
+ * user and never use it again. Once the cache is large, it therefore holds unused objects only
+ * weakly, so that they can be garbage collected. While the application has a reference, the same
+ * name still returns the same object.
  */
 export class Named<Item extends { readonly isInUse: boolean }> {
   private readonly kept = new SegmentedMap<string, Item>()
@@ -77,7 +79,7 @@ export class Named<Item extends { readonly isInUse: boolean }> {
   }
 
   /**
-   * Checks the next few weakly held objects, and removes the names of those that were garbage
+   * Checks up to `steps` weakly held objects, and removes the names of those that were garbage
    * collected. A FinalizationRegistry would block the event loop by reporting all collected objects
    * in a single turn.
    */

@@ -14,8 +14,8 @@ interface Tick {
 const ticksByClock = new WeakMap<Clock, Map<number, Tick>>()
 
 /**
- * Runs the task after roughly `delayMs`, rounded to the nearest tick. All tasks of one tick share a
- * timer.
+ * Runs the task at the tick that is nearest to `delayMs` from now. A delay below `TICK_MS` counts
+ * as `TICK_MS`. All tasks of one tick share a timer.
  */
 export function afterAbout(clock: Clock, delayMs: number, run: () => void): CancelTimer {
   const ticks = ticksByClock.get(clock) ?? new Map<number, Tick>()

@@ -25,8 +25,9 @@ interface Registry {
 let imported: Promise<unknown> | undefined
 
 /**
- * Finds the tasks with this name, since node-cron gives a coordinator only the name. Its ESM and
- * CommonJS builds each keep their own list of tasks.
+ * Finds the node-cron tasks with this name. When node-cron asks whether a task should run, it
+ * identifies the task only by name. We search both the ESM and the CommonJS build of node-cron,
+ * because each has its own list of tasks.
  */
 export async function tasksNamed(name: string): Promise<Task[]> {
   imported ??= import('node-cron').catch(() => undefined)
@@ -38,8 +39,8 @@ export async function tasksNamed(name: string): Promise<Task[]> {
     .map(([, module]) => module?.exports as unknown)
   const copies = [await imported, ...required] as (Registry | undefined)[]
   const tasks = new Set(copies.flatMap((copy) => [...(copy?.getTasks?.().values() ?? [])]))
-  // Leave out stopped tasks, except background tasks: a `shouldRun` call from their child process
-  // can arrive after the stop.
+  // Leave out stopped tasks, but keep stopped background tasks. A background task runs in a child
+  // process, so its request for permission to run can arrive after the stop.
   const mayAsk = (task: Task): boolean =>
     task.taskPath !== undefined || task.getStatus() !== 'stopped'
   return [...tasks].filter((task) => task.name === name && mayAsk(task))

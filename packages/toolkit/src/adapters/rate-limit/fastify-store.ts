@@ -28,15 +28,16 @@ interface Hits {
 type Callback = (error: Error | null, hits?: Hits) => void
 
 /**
- * Lets a child store share its parent's `Serving` without another parameter in the public
- * constructor. The key is the child's options.
+ * A child store shares its parent's `Serving`, which tracks whether the application has begun to
+ * serve requests. This map passes it to the child, so that the public constructor needs no extra
+ * parameter. The key is the child's options object.
  */
 const servingByOptions = new WeakMap<FastifyStoreOptions, Serving>()
 
 /**
- * Release 0.1 names its counter `fastify`. To stay compatible, the first unnamed registration of
- * the plugin gets that name. This variable holds its limit and window, and later unnamed
- * registrations with the same values share the name.
+ * The limit and window of the plugin's first unnamed registration. Unnamed registrations with these
+ * values use the counter name `fastify`. That keeps them compatible with release 0.1, which uses
+ * this name.
  */
 let firstRule: string | undefined
 

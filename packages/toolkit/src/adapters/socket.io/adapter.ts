@@ -105,9 +105,11 @@ class LocalAdapter extends Adapter {
 }
 
 /**
- * Connects one namespace of a Socket.IO server with the same namespace at other processes. The base
- * class acts on local sockets only after an `await`, when rooms and data may have changed. So the
- * calls that are synchronous in the built-in adapter are overridden.
+ * Connects one namespace of a Socket.IO server with the same namespace in other processes.
+ *
+ * Operations such as `broadcast` must reach local sockets synchronously, as they do with the
+ * built-in adapter. We override them because the base class awaits first, and the rooms or the data
+ * could change meanwhile.
  */
 class SharedAdapter extends ClusterAdapterWithHeartbeat {
   private readonly cluster: Cluster
@@ -121,8 +123,8 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
   /** The number of this server's last recoverable broadcast. */
   private sequence = 0
   /**
-   * Whether the adapter has subscribed to the other servers' messages. False while the process has
-   * no room for the subscriptions.
+   * Whether the adapter has subscribed to the other servers' messages. Subscribing can fail, for
+   * example if the process has too many subscriptions. The adapter then retries periodically.
    */
   private isConnected = false
 

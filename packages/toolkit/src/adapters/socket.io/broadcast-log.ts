@@ -23,8 +23,8 @@ const MAX_BROADCASTS = 100_000
 /** The approximate memory of an entry, excluding its data and rooms. */
 const ENTRY_BYTES = 1_024
 /**
- * The memory for each room of an entry, excluding its name: one slot each in a set, in `previous`
- * and in `lastByRoom`.
+ * The approximate memory that a log entry needs for each of its rooms, excluding the room's name.
+ * It covers a slot in the entry's set of rooms, and two slots for finding a room's broadcasts.
  */
 const ROOM_BYTES = 48
 /**
@@ -128,8 +128,8 @@ export class BroadcastLog {
     for (;;) {
       const oldest = this.entries.get(this.firstIndex)
       if (oldest === undefined) return
-      // A busy log must leave memory for other namespaces and for sessions. So it takes at most
-      // three quarters of the memory that it could use.
+      // A busy log must leave memory for other namespaces and for sessions. So the log may use at
+      // most three times as much memory as is still free.
       if (oldest.at >= now - this.keepMs && this.entries.size <= MAX_BROADCASTS) {
         if (this.bytes <= 3 * this.share.room) return
         this.share.refuse()

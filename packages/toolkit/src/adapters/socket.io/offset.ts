@@ -8,8 +8,9 @@ export interface Position {
   /** When the client was at this position, in milliseconds since the epoch. */
   readonly at: number
   /**
-   * `seen` lists only recently active senders. For any other sender, we assume that the client has
-   * missed the broadcasts that arrived from this time on.
+   * The time from which broadcasts are replayed if their sender is not in `seen`. That map lists
+   * only recently active senders. We assume that the client missed any other sender's broadcasts
+   * from this time on.
    */
   readonly since: number
   /** The sequence number of the last broadcast of each sender. */

@@ -8,9 +8,9 @@ import { formatOffset, type Position, parseOffset } from './offset.ts'
 import { MAX_SESSIONS, type SavedSession, Sessions, type SocketState } from './sessions.ts'
 
 /**
- * Prevents duplicates after a recovery. A client may have received a broadcast from its old server
- * before that broadcast arrives here. For one sender, this holds the last sequence number that each
- * such client has received.
+ * The recovered clients that are ahead of this server in one sender's broadcasts. A client can get
+ * a broadcast from its old server before that broadcast arrives here, and must not get it twice.
+ * `sequences` holds the last sequence number that each client has received.
  */
 interface Ahead {
   readonly sequences: Map<SocketId, number>
@@ -77,8 +77,9 @@ export class Recovery {
     const data = uid === this.uid ? (snapshot(given) ?? []) : given
     const except = new Set(options.except)
     if (sequence === undefined) {
-      // Without a sequence number, no other server can tell whether a client has received this
-      // broadcast.
+      // Without a sequence number, we cannot tell whether a client got this broadcast from another
+      // server. So mark a gap, which prevents recovery from any earlier position. A local broadcast
+      // needs no gap, because no other server delivers it.
       if (options.flags?.local !== true) this.log.markGap()
       const origin = { sender: this.localSender, sequence: ++this.localSequence }
       return { offset: this.log.append({ ...origin, data, options }), except }

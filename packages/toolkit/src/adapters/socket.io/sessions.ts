@@ -59,8 +59,8 @@ export class Sessions {
     const { queue, share } = this
     for (let oldest = queue.first; oldest !== undefined; oldest = queue.first) {
       if (oldest.endsAt > now && queue.size <= MAX_SESSIONS) {
-        // The sessions must leave memory for the broadcast log. So they take at most three quarters
-        // of the memory that they could use. The log follows the same rule.
+        // The sessions must leave memory for the broadcast log. So they may use at most three times
+        // as much memory as is still free. The log follows the same rule.
         if (this.bytes <= 3 * share.room) return
         share.refuse()
       }

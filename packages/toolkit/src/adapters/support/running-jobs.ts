@@ -2,8 +2,8 @@ import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
 /**
- * A process that is about to leave delays its claim of a run by this long, so that the other
- * processes win it.
+ * A process that is about to leave waits up to this long before it claims a scheduled run, so that
+ * another process can win the claim.
  */
 const HEAD_START_MS = 1_000
 
@@ -53,9 +53,9 @@ export class RunningJobs implements Feature {
   }
 
   /**
-   * Waits for the current runs to end. It ignores runs that become due later, or a frequent job
-   * could keep it waiting. Those runs never execute here, because a leaving process wins no new
-   * claims.
+   * Waits for the current runs to end. Runs that become due later are ignored, because a frequent
+   * job could otherwise prolong the wait. Those runs never execute here, since a leaving process
+   * wins no new claims.
    */
   handOver(deadline: number): Promise<unknown> {
     const earlier = [...this.runs]
