@@ -43,8 +43,9 @@ export class StreamLayers {
   }
 
   /**
-   * Returns the size of a message on the wire. Push/pulls with the same content share one cached
-   * size, although their compressed size may differ by a few bytes with the order of the entries.
+   * Returns the size of a message on the wire. The size of a push/pull is cached if it lists the
+   * whole member table and all members are alive. Push/pulls with the same table and the same
+   * length of user state share that size, although compression may make their real sizes differ.
    */
   bytesOnWire(content: StreamContent, role: StreamRole): number {
     if (!(content instanceof StateMessage)) return this.sizeOf(content, role)

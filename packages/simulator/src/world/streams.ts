@@ -158,8 +158,8 @@ export class SimulatedStreams {
   }
 
   /**
-   * Handles a push/pull request. As in a real `Memberlist` and in Go, the reply is built before the
-   * peer's state is merged.
+   * Handles a push/pull request. As in a real `Memberlist` and in HashiCorp's Go library, the reply
+   * is built before the peer's state is merged.
    */
   private answerState(to: SimulatedMember, request: StreamContent, host: string): StreamContent {
     if (request instanceof StateMessage && this.isKnown(to, request)) {

@@ -28,7 +28,7 @@ export interface TopicWorld extends MachineWorld {
 }
 
 /**
- * One process that subscribes to the run's topic, through a real `LinkNode` on a virtual machine.
+ * One process that subscribes to the run's topic. It uses a real `LinkNode` with simulated sockets.
  */
 export class TopicMember {
   readonly index: number

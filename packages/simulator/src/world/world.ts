@@ -41,8 +41,8 @@ export interface WorldOptions {
  *          ── emit ─▶ checkers, measurements, observer; everything goes into one hash
  *
  * The packets, streams and timers that an engine requests are delivered later, never during the call
- * into that engine. The steps of the scenario begin at virtual time 0. Before that, the members may
- * find each other.
+ * into that engine. The steps of the scenario begin at virtual time 0. The time before that lets the
+ * members form a cluster.
  */
 export class World implements Checked, MemberWorld, TopicWorld {
   readonly scenario: Scenario
@@ -73,8 +73,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
   now = 0
   events = 0
   /**
-   * Whether to skip the merge of push/pulls that contain nothing new. A test turns this off to show
-   * that it makes no difference.
+   * Whether a member may skip merging a push/pull message that contains nothing new (see
+   * `StateMessage.isKnownTo`). A test turns this off to show that the run stays the same.
    */
   skipsKnownStates = true
   /**
