@@ -149,8 +149,9 @@ async function open(channel: string, options: AdapterOptions) {
   return {
     all: new Channel<Envelope>(cluster, channel),
     /**
-     * The namespaces that have appeared in messages. A cache that may have missed a message has to
-     * clear them all, and bentocache does not tell us which namespaces a cache has.
+     * The namespaces that have appeared in messages. A cache that may have missed a message must
+     * clear all its namespaces. We record them because bentocache does not tell us which ones a
+     * cache has.
      */
     namespaces: internalsOf(cluster).map<FirstUse>(fitName(channel)),
   }

@@ -70,9 +70,9 @@ class CacheSync {
     const message = { ...given, stamp: stamps.next() }
     const key = this.cacheId + message.key
     stamps.judge(key, message)
-    // The cache stored the value before it called `publish`, and a change from another process may
-    // have overwritten it in between. Our change has the newest stamp and must win, so write it
-    // again.
+    // If other caches change this key too, write our change again. It has the newest stamp and must
+    // win. The cache applied it before calling `publish`, but another cache's change may have
+    // overwritten it since.
     if (stamps.isShared(key)) this.write(message)
     return message
   }

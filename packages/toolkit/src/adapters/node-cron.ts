@@ -63,8 +63,8 @@ export function createCoordinator(options: CronOptions = {}): RunCoordinator {
     const job = key.replace(DUE_TIME, '')
     const tasks = await tasksNamed(job)
     const isBackground = tasks.some(({ taskPath }) => taskPath !== undefined)
-    // Limit the wait for a background task's claim. If we won it after the child process had given
-    // up, no process would run the job.
+    // A background task's child process waits only 5 s for our answer, and then skips the run.
+    // Limit the wait for the claim, because if we won it later, no process would run the job.
     const limit = (): { timeoutMs?: number } =>
       isBackground
         ? { timeoutMs: Math.max(1, askedAt + BACKGROUND_ANSWER_MS - systemClock.now()) }

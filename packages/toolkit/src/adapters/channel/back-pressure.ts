@@ -9,7 +9,7 @@ const HOST_BYTES = 2_048
 
 /**
  * Slows down a fast sender by making each call wait until its message is sent. Waiting calls use
- * memory, so calls stop waiting when the memory budget is full.
+ * memory, so a call does not wait if the memory budget has no room for it.
  */
 export class BackPressure {
   private readonly waits: WaitBudget
@@ -19,8 +19,8 @@ export class BackPressure {
   }
 
   /**
-   * Waits until the message is sent. If the budget is full of waiting calls, the application is
-   * evidently not awaiting them, so this returns at once.
+   * Waits until the message is sent. Returns at once if the memory budget has no room for another
+   * waiting call. That can happen when the application sends without awaiting its calls.
    */
   async wait(sent: Promise<unknown> | false): Promise<void> {
     const wait = this.waits.begin('adapters', HOST_BYTES)

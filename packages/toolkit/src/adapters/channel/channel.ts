@@ -59,7 +59,8 @@ export class Channel<Message extends object> {
 
   /**
    * Sends a message. Never throws or rejects, because libraries call it in places where an
-   * exception would end the process.
+   * exception would end the process. After this process has left the cluster, the message is
+   * dropped and the promise resolves at once.
    * @returns a promise that resolves when the connections have accepted the message, or false if
    * the message is too large or cannot be encoded
    */
@@ -121,8 +122,9 @@ export class Channel<Message extends object> {
     if (isHarmless !== undefined) {
       stops.push(topic.on('gap', (gap) => isHarmless(gap) || topic.warnOfGap(gap)))
     }
-    // Call `ready` now. Otherwise a message that is published before the other processes confirm
-    // the subscription would be reported as missed.
+    // Avoid a false report of missed messages. A new subscriber does not expect the messages that
+    // were published before the other processes confirmed its subscription. While `ready` is
+    // pending, those messages are not reported as missed.
     void this.ready()
     return stopOf(() => {
       for (const stop of stops) stop()
@@ -130,9 +132,9 @@ export class Channel<Message extends object> {
   }
 
   /**
-   * Subscribes to the channel. If that fails with any error, for example because the process has
-   * too many subscriptions, this logs a warning instead of throwing. It then retries every second,
-   * and calls `missed` before each retry.
+   * Subscribes to the channel, and never throws. If subscribing fails, for example because the
+   * process has too many subscriptions, this logs a warning and retries every second. Messages may
+   * be lost meanwhile, so it calls `options.missed` before each retry.
    */
   subscribeWhenPossible(
     listener: (message: Message) => void,

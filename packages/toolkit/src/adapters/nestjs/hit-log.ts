@@ -58,8 +58,8 @@ export interface Entry {
   version: number
   /**
    * The limit that came with the key's latest hit in this process. Before the first hit, `restore`
-   * may infer it from a count that was used up. It is not copied when the key moves to another
-   * process.
+   * may set it: if a peer reports that the key has reached its limit, the reported count is taken
+   * as the limit. The limit is not copied when the key moves to another process.
    */
   limit?: number
 }
@@ -80,12 +80,12 @@ const MAX_RESTORED = 50_000
 export const MAX_RESERVE = 1_000
 
 /**
- * A process can reserve hits in advance, and then spend them without asking the key's owner. This
- * returns how long it may do so. It may spend a hit at the last moment, so reserved hits count for
- * this long plus the ttl.
+ * Returns how long a reservation lasts. During that time, a process may spend its reserved hits
+ * without asking the process that owns the key. A hit may be spent at the last moment, so reserved
+ * hits count against the limit for this time plus the ttl.
  *
- * A reservation must not outlast a block of the key. The end of a block clears the count, so a hit
- * spent after that would go uncounted.
+ * A reservation must not last longer than a block (`blockMs`). The end of a block clears the count,
+ * so a hit spent after that would go uncounted.
  */
 export function reserveMs({ ttlMs, blockMs }: Hit): number {
   return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)
@@ -160,7 +160,8 @@ export class HitLog {
 
   /**
    * Rebuilds a key's entry from a reported count. The report tells us only when the oldest hit
-   * expires, so we use that time for every hit that we add.
+   * expires, so we use that time for every hit that we add. If the key is blocked, we restore only
+   * the block.
    */
   restore({ key, count, resetAfterMs, isBlocked, isUsedUp }: Tally): void {
     const now = this.clock.now()

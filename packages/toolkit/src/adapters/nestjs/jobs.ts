@@ -91,8 +91,8 @@ export class Jobs implements ClusterJobs {
     if (this.running.size === 0) return
     await within(internals.node.clock, SHUTDOWN_WAIT_MS, Promise.allSettled(this.running.keys()))
     for (const { name, tracked } of this.running.values()) {
-      // Stop tracking the job, so that `leave()` does not wait for it a second time. Nest is about
-      // to destroy the providers that the job uses.
+      // The job is overdue, and Nest is about to destroy the providers that it uses. Stop tracking
+      // it, so that `leave()` does not wait for it a second time.
       tracked.end()
       internals.warn(`The job ${name} is still running at shutdown, and no process will repeat it.`)
     }
@@ -121,8 +121,9 @@ export class Jobs implements ClusterJobs {
   }
 
   /**
-   * Runs the work if this process wins the claim for this run. `claim` resolves with the run's
-   * scheduled time, or with undefined if this process did not win.
+   * Runs the work if `claim` resolves with a time. That is the scheduled time if this process won
+   * the run, or the current time if the job was fired manually. Undefined means that this process
+   * did not win.
    */
   private async runIfOurs(
     name: string,

@@ -113,8 +113,8 @@ export class HearsayModule
     if (signal === undefined) return
     const { node, shutdown } = internalsOf(this.cluster)
     shutdown.servers.connections.endKeepAlive()
-    // Let the adapters disconnect their clients first, because a long-polling client may be waiting
-    // for an acknowledgement.
+    // Let the adapters disconnect their clients before we start cutting long polls. A Socket.IO
+    // client may need its long poll to receive the acknowledgement of an event.
     await node.disconnectClients('all')
     this.stopCutting ??= shutdown.keepCuttingSubscriptions()
   }

@@ -81,10 +81,9 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
       return { totalHits: spent.count, timeToExpire, isBlocked: false, timeToBlockExpire: 0 }
     }
     const reserves = !isExact && ttlMs > 0 && this.peers.otherOwner(key) !== undefined
-    // Estimate how many reservations can count against the limit at once. Reserved hits keep
-    // counting for the ttl after their reservation expires, even if they were never used. If a
-    // reservation lasts a tenth of the ttl, each process can have about ten expired ones that still
-    // count.
+    // To size the reservation, estimate how many reservations can count against the limit at once.
+    // Reserved hits, even unused ones, keep counting for one ttl after their reservation expires. A
+    // process can therefore have about `ttlMs / windowMs` expired reservations that still count.
     const holders = this.peers.owners.length * (ttlMs / wanted.windowMs + 2)
     const refill = reserves ? this.reserves.refill(wanted, holders, MAX_RESERVE) : undefined
     const recorded = await new Promise<Recorded>((resolve) => {

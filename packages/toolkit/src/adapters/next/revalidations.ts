@@ -16,7 +16,7 @@ export class Revalidations {
   private joined: Promise<TagLog> | undefined
 
   /**
-   * @param apply called with the tags that other processes revalidate
+   * @param apply revalidates tags in this process: the tags from other processes, or `EVERYTHING`
    * @param list Next.js's list of revalidated tags, which Next.js itself never trims
    */
   constructor(apply: Apply, list: Map<string, unknown> = new Map()) {
@@ -25,8 +25,8 @@ export class Revalidations {
   }
 
   /**
-   * Resolves when this process has applied the revalidations of the other processes. Never rejects:
-   * if joining fails, Next.js works as in a single process.
+   * Resolves when this process has applied the revalidations of the other processes, or at once
+   * during a build. Never rejects: if joining fails, Next.js works as in a single process.
    */
   async synced(): Promise<void> {
     if (process.env['NEXT_PHASE'] === 'phase-production-build') return

@@ -27,13 +27,14 @@ interface Revalidation {
   /** The id of the process that revalidated the tag. That process ignores the record. */
   readonly by: string
   /**
-   * How often this map key has been written. Running processes ignore a record in which this is 0.
-   * Only processes that start later apply it.
+   * Numbers the writes to this map key, starting at 1. The special value 0 marks a record for
+   * processes that start later. Processes that are already running ignore such a record.
    */
   readonly writes?: number
   /**
-   * The value of `writes` when this map key began to hold this tag. Keys are reused for other tags.
-   * If a receiver has not seen the write just before this one, it may have missed the previous tag.
+   * The number of the write that first stored this tag under this map key. Keys are reused for
+   * other tags. A receiver that has not seen write number `since - 1` may have missed the previous
+   * tag.
    */
   readonly since?: number
 }
@@ -47,8 +48,8 @@ interface Slot {
 
 const MAX_RECORDS = 10_000
 /**
- * We store at most one revalidation per 8 KiB of the memory budget for records. A revalidation
- * really needs only about a tenth of those 8 KiB, so most of the budget stays free for other
+ * Limits the number of stored revalidations to one per 8 KiB of the memory budget for records. Each
+ * revalidation needs only about a tenth of that, so most of the budget stays free for other
  * records.
  */
 const SHARE_BYTES_PER_RECORD = 8_192
@@ -142,8 +143,8 @@ export class TagLog {
     const size = Math.ceil(maxRecords / 2 / (this.node.membership.peers.length + 1))
     if (tags.length > size) return await this.revalidateEverything()
     const writes = tags.map((tag) => this.write(ring.slotOf(tag, size), durations))
-    // A process of release 0.4 or earlier that starts later cannot detect that tags were
-    // overwritten. So leave a record that makes it revalidate everything.
+    // Releases up to 0.4 cannot detect that tags were overwritten. In case a process of such a
+    // release starts later, leave a record that makes it revalidate everything.
     if (ring.hasWrapped && !map.has(ring.everything.key)) {
       writes.push(this.write(ring.everything, undefined, 0))
     }
@@ -155,8 +156,9 @@ export class TagLog {
     if (value === undefined) {
       this.seen.delete(key)
       if (!key.startsWith(this.ring.by)) return
-      // Another process has deleted our map keys to make room. If we were writing a revalidation at
-      // that moment, it may be lost. So switch to new keys, and revalidate everything.
+      // Another process has deleted our keys because the map was full. If we were writing a
+      // revalidation at that moment, it may be lost. So switch to new keys, and revalidate
+      // everything.
       this.ring = new TagRing()
       await this.revalidateEverything()
     } else if (value.by !== this.ring.by && value.writes !== 0) {

@@ -18,8 +18,8 @@ const areRows = list(isRow)
  * That release adds received hits to its own, even if it already has them. To avoid counting a hit
  * twice, we remove an entry from our log before we send it.
  *
- * Release 0.3 and this release report a finished handover in different ways, and neither reads the
- * other's report. So both sides keep asking each other for keys.
+ * Release 0.3 and this release report a finished handover of keys in different ways. Neither side
+ * learns that the other has finished, so both keep asking each other for keys.
  */
 export function legacyHits(
   state: OwnedState<Hit, Recorded, Copy>,
