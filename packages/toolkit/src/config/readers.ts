@@ -26,8 +26,7 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 /**
  * Trims and unquotes the `HEARSAY_` variables, and drops the empty ones. Also drops the `_PORT`
- * variables that Kubernetes generates for Services, such as HEARSAY_PORT for a Service named
- * `hearsay`.
+ * variables that Kubernetes generates for a Service whose name begins with "hearsay".
  */
 export function readEnvironment(given: Environment): Environment {
   const variables = Object.entries(cleanEnvironment(given))
