@@ -85,10 +85,10 @@ interface Window {
   /** The logical time of the key's last reset (a `set` or a `delete`), or 0. */
   setAt: number
   /**
-   * When two processes have a state of the same window, the higher version wins. Every change
-   * raises the version by at least as much as it changes the count. The version is therefore never
-   * below a count that the window has had. So it can also be compared with a bare count that
-   * another process remembers.
+   * Decides which of two copies of a window is newer: the higher version wins. Every change raises
+   * the version by at least as much as it changes the count, so the version is never below any
+   * earlier count. `restore` relies on this when another process reports a count without a version:
+   * a count above the version must be newer.
    */
   version: number
   /**
@@ -111,8 +111,9 @@ export const MAX_KEYS = 1_000_000
 /** The memory that a window uses, assuming a long key. */
 export const KEY_BYTES = 400
 /**
- * How long a `set` or `delete` of a key is remembered. A process that was disconnected for longer
- * can bring back a count that was deleted in the meantime.
+ * How long a `set` or `delete` of a key is remembered, unless the size limit evicts its record
+ * first. A process that was disconnected for longer can bring back a count that was deleted in the
+ * meantime.
  */
 const TOMBSTONE_MS = 3_600_000
 /**
@@ -230,9 +231,9 @@ export class Counts {
     const limit = Math.min(own?.limit ?? UNKNOWN, hostLimit)
     if (own !== undefined) own.limit = limit
     if (stamp < ownSetAt || count <= (own?.version ?? 0)) return
-    // A delayed, outdated `set` or `delete` must not unblock a key that has used up its limit. To
-    // recognize one, we need the time of the key's latest `set` or `delete`, so adopt the reported
-    // time.
+    // A delayed, outdated `set` or `delete` must not unblock a key that has used up its limit.
+    // `take` recognizes such an operation by comparing its time with the window's `setAt`. So for a
+    // used-up key, keep the `setAt` that the other process has reported with its count.
     const setAt = isUsedUp && at ? at : ownSetAt
     this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
@@ -307,9 +308,9 @@ export class Counts {
 
 /**
  * Whether to tell the other processes about a `set` or `delete` immediately. If this process
- * stalled before telling them, they would count locally from the key's previous state. That matters
- * if the operation unblocks a key that had used up its limit. It also matters if it blocks a key
- * that was set or deleted earlier.
+ * stalled before telling them, they would count locally from the key's previous state. So this
+ * returns true in two cases where they would then decide wrongly. Either the operation unblocks a
+ * key that had used up its limit, or it blocks a key that was set or deleted earlier.
  */
 function isUrgent(window: Window | undefined, setAt: number, take: Take): boolean {
   const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))

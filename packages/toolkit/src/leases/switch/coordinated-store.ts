@@ -38,10 +38,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     await agreement?.verify()
     agreement?.check(request.ageMs)
     const calledAt = node.clock.now() - request.ageMs
-    // A call must be refused if another claim was valid when the application made the call. That
-    // claim may have been won by the peers' vote, and have expired since. The coordinator may not
-    // know it, because expired claims are not copied there. So ask the peers too if their vote was
-    // in use at the time of the call.
+    // A claim must be refused if the name was already claimed when the application asked for it.
+    // The earlier claim may have been won by the peers' vote, and have expired while this request
+    // waited. Expired claims are not copied to the coordinator, so only the peers may know of it.
+    // Therefore ask the peers too if their vote has been in use since the application asked.
     const wasSwitching = this.switch.asksPeers || calledAt <= this.switch.machine.askedPeersAt
     if (!(await coordinator.claim(request, signal))) return false
     if (!wasSwitching && !this.switch.asksPeers) return true
@@ -54,9 +54,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<(Grant | undefined)[]> {
     const { agreement, coordinator, peers } = this.parts
     await agreement?.verify()
-    // Throw if this process had to give way to processes with a different store during the last
-    // lease length. Those processes may be gone from the cluster, but their leases in that store
-    // may still be valid.
+    // If processes use different coordinator stores, only one store may grant leases. Throw if ours
+    // was barred from granting at any time during the last `leaseMs`. The processes that used the
+    // other store may be gone, but their leases there may still be valid.
     agreement?.check(coordinator.leaseMs)
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)

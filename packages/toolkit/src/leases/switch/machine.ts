@@ -153,8 +153,9 @@ export class SwitchMachine {
   /** The last time at which this process needed the peers' vote as well as the coordinator. */
   askedPeersAt = Number.NEGATIVE_INFINITY
   /**
-   * True if this process has relied on the coordinator alone, without the peers' vote. A process
-   * with no coordinator configured may then have missed claims during a network split.
+   * True if this process has relied on the coordinator alone since it joined. A process with no
+   * coordinator configured may then have missed claims during a network split. The flag is reset
+   * when this process is itself cut off (`isCutOff`).
    */
   hasDecidedAlone = false
   private timerEndsAt = Number.NEGATIVE_INFINITY
@@ -183,10 +184,10 @@ export class SwitchMachine {
     if (this.asksPeers(now, facts)) this.askedPeersAt = now
     if (timer === 'starts') this.timerEndsAt = now + this.drainMs
     if (!STATES[to].asksPeers) this.hasDecidedAlone ||= facts.isReady
-    // A network split has cut this process off from the others, and the processes with no
-    // coordinator configured carry on. Forget that we once relied on the coordinator alone.
-    // Otherwise, when the network split heals, we would tell those processes that they have missed
-    // claims, and they would stop claiming for no reason.
+    // We are the side that a network split has cut off, and we now need the peers' vote. Processes
+    // with no coordinator configured may keep winning claims on the other side. Reset the flag, or
+    // we would tell them after the split that they have missed claims. They would then stop
+    // claiming for no reason.
     else if (facts.isCutOff) this.hasDecidedAlone = false
     this.state = to
     return hasDrained

@@ -29,8 +29,8 @@ const TICK_MS = 500
 const NO_VOTER = Number.NEGATIVE_INFINITY
 /**
  * The value of `announcedAt` until this process has gossiped that it has no coordinator configured.
- * Waits for other members' leases are measured from that announcement, so none of them can end
- * before it.
+ * The value lies infinitely far in the future, so no wait for another member's leases can time out
+ * before that announcement.
  */
 const NOT_YET = Number.POSITIVE_INFINITY
 
@@ -56,13 +56,14 @@ export class PeersGate implements Gate {
   private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
   /**
-   * When this process gossiped that it has no coordinator configured. Its waits for other members'
-   * leases are measured from this time.
+   * When this process gossiped that it has no coordinator configured. Other members need time to
+   * react to that announcement, so a later value can prolong the wait for their leases.
    */
   private announcedAt = NO_VOTER
   /**
-   * The longest wait that other members have announced to this process. It covers the leases of
-   * suspected or failed members, which gossip does not show to a new process.
+   * How long after `announcedAt` this process must wait for the leases of suspected or failed
+   * members. Gossip does not show those members to a new process, so the other members report the
+   * wait. This is the longest reported wait that had not yet run out on arrival.
    */
   private reportedWaitMs = 0
   private splitWaitMs = 0
@@ -116,9 +117,10 @@ export class PeersGate implements Gate {
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
-    // Gossip that this process stores claims, as soon as it does. It stores other processes' claims
-    // even before it is allowed to win any, and could end up with the only copy. The others must
-    // then wait for this process, or those claims could be won again.
+    // Check periodically whether this process stores any claim, and gossip that fact once. It
+    // stores other processes' claims even before it may win any, and could end up with the only
+    // copy. The other processes must then collect its claims before they vote, or those claims
+    // could be won again.
     this.cancelTicks = every(clock, TICK_MS, () => {
       if (this.peers.claims.size === 0) return
       this.announce(StoreUse.peersWithClaims)

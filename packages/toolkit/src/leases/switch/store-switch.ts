@@ -127,10 +127,11 @@ export class StoreSwitch {
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
-    // Voting processes that have crashed may have had the only copy of some claims. That loss
-    // requires a warning (see "Recovery" in docs/internals/leases.md). The peers normally warn when
-    // they replace such processes, but after the switch they may never replace them. So warn when
-    // `step` reports that the old leases have expired.
+    // The user must be warned if crashed acceptors may have had the only copy of some claims (see
+    // "Recovery" in docs/internals/leases.md). That warning normally comes when the peers choose
+    // new acceptors. After a switch to the coordinator, they may never do so. So check for lost
+    // claims when `step` returns true, which means that the departed processes' leases have
+    // expired.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
       peers.warnOfLostClaims()
     const { asksPeers, reports } = STATES[machine.state]
@@ -143,8 +144,8 @@ export class StoreSwitch {
   /**
    * Gathers the inputs of the state machine.
    * @param isRegistered whether the peers know all of this process's leases. Computing that visits
-   * every lease, so callers that only need `asksPeers` pass false, which does not change its
-   * result.
+   * every lease. `asksPeers` does not depend on it, so callers that only need `asksPeers` pass
+   * false.
    */
   private facts(isRegistered: boolean): Facts {
     const { node, peers } = this.parts

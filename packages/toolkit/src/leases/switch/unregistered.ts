@@ -7,9 +7,9 @@
 import { STUCK_MS } from '../../runtime/member/messages.ts'
 
 /**
- * The shortest wait for a member's leases to expire, however short they are. A member whose event
- * loop is blocked for less than this resumes before the wait ends. So a process with no coordinator
- * configured cannot take over its leases meanwhile.
+ * The minimum wait for a member's leases to expire, even if the leases are shorter. It protects a
+ * member whose event loop is blocked for less than this. That member resumes before a process with
+ * no coordinator configured can take over its leases.
  */
 const SHORTEST_WAIT_MS = 10_000
 const NEVER = Number.NEGATIVE_INFINITY
@@ -17,8 +17,8 @@ const FOR_EVER = Number.POSITIVE_INFINITY
 
 /**
  * Each function returns the last time at which a member in that condition may renew its leases at
- * the coordinator alone. The wait for those leases to expire starts at that time. `former` is the
- * previous result for the same member.
+ * the coordinator alone. The wait for those leases to expire starts no earlier than that time.
+ * `former` is the previous result for the same member.
  */
 const RENEWS_UNTIL = {
   running: () => FOR_EVER,
@@ -29,9 +29,9 @@ const RENEWS_UNTIL = {
    */
   failed: (now: number, former = FOR_EVER) => Math.min(former, now),
   /**
-   * Releases before 0.5 report `switching` before they have registered their leases with the peers.
-   * But their next renewal registers them. So from now on, such a member renews nothing at the
-   * coordinator alone.
+   * A member that runs a release before 0.5 reports `switching` before it has registered its leases
+   * with the peers. Its next renewal registers them. So once it reports `switching`, it renews no
+   * more leases at the coordinator alone.
    */
   switching: (now: number, former = NEVER) => Math.min(former, now),
 }
@@ -50,8 +50,8 @@ export interface Report {
 interface Member extends Report {
   readonly renewsUntil: number
   /**
-   * Gossip hides a suspected or failed member from new processes. Until this time, we must tell
-   * them to wait for this member.
+   * Until when new processes must be told to wait for this member's leases. They cannot find that
+   * out themselves, because gossip does not show them a suspected or failed member.
    */
   hiddenUntil: number
 }
@@ -125,9 +125,9 @@ export class UnregisteredMembers {
  * Returns the time at which a process with no coordinator configured may stop waiting for a
  * member's leases.
  *
- * The member may have stalled long before this process announced that it has no coordinator
- * configured. It still needs time to receive that announcement. So such a stall is treated as if it
- * had been detected at `announcedAt`.
+ * `announcedAt` is when this process gossiped that it has no coordinator configured. A member that
+ * stalled long before then still needs time to receive that news. So its stall counts as if it had
+ * been detected at `announcedAt`, that is, as if it had begun `STUCK_MS` earlier.
  */
 function endOfWait({ leaseMs, renewsUntil }: Member, announcedAt: number): number {
   return Math.max(renewsUntil, announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)
