@@ -55,8 +55,8 @@ export class KeepAlive {
   }
 
   /**
-   * Keeps the process alive until the returned function is called. That function also calls the
-   * `end` callback.
+   * Adds a registration, such as a subscription, which normally keeps the process alive. The
+   * returned function calls the `end` callback and removes the registration.
    */
   until(end: () => void): Stop {
     this.hold()

@@ -64,11 +64,9 @@ export interface Run {
 
 export type Step = (run: Run) => Promise<unknown> | undefined
 
-/**
- * Fractions of `drainTimeoutMs`. The handover waits for running requests for at most
- * `HANDOVER_SHARE` of it, and requests that still run after `REQUESTS_SHARE` of it are cut off.
- */
+/** The fraction of `drainTimeoutMs` for which running requests may delay the handover. */
 export const HANDOVER_SHARE = 0.2
+/** The fraction of `drainTimeoutMs` after which running requests are cut off. */
 export const REQUESTS_SHARE = 0.8
 /**
  * The longest time that the shutdown waits for live objects to move to other processes. It then

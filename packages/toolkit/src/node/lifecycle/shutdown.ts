@@ -131,11 +131,11 @@ export class Shutdown {
   }
 
   /**
-   * We cannot see the end of some work, such as a handler whose client has disconnected. The
-   * shutdown phases wait for such work until it has been inactive for this long.
+   * The shutdown phases wait for work whose end we cannot see, such as a handler whose client has
+   * disconnected. They stop waiting once the work has been inactive for this long.
    *
-   * The work gets about as much time as a short request. That time starts at the signal, or at the
-   * work's last activity if that is later. Waiting longer would use up the time that the
+   * The work gets at most `HANDOVER_SHARE` of `drainTimeoutMs`. That time starts at the signal, or
+   * at the work's last activity if that is later. Waiting longer would use up the time that the
    * application's hooks need.
    */
   private get holdingAgeMs(): number {

@@ -19,8 +19,8 @@ const GUARANTEED = 1 / 64
  */
 const PRESSURE = 0.8
 /**
- * Memory pressure is still reported for this long after it has ended, so that a short peak does not
- * go unnoticed.
+ * Memory pressure is reported for at least this long after a refusal, or after `admit` has seen a
+ * topic or handler close to its limit. A short peak could otherwise go unnoticed.
  */
 const PRESSURE_MS = 5_000
 
@@ -86,8 +86,8 @@ interface Pool {
 }
 
 /**
- * One part of the memory budget. It counts actual bytes, including buffers outside the JavaScript
- * heap.
+ * One part of the memory budget. It counts the estimated size of its data, including buffers
+ * outside the JavaScript heap.
  */
 export class Share {
   readonly name: ShareName
@@ -95,18 +95,18 @@ export class Share {
   bytes = 0
   refused = 0
   /**
-   * True if this share also limits each of its users, such as topics or handlers (see `admit`).
-   * Warnings then mention that limit.
+   * True once `admit` has been used, which gives each topic or handler its own limit within this
+   * share. Warnings then mention that limit.
    */
   hasNames = false
   private readonly pool: Pool
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
   /**
-   * Lets `isUnderPressure` keep watching a topic or handler that is close to its own limit. Suppose
-   * that `admit` sees such a topic. It stores here how many bytes the share holds apart from that
-   * topic. Subtracting this from `bytes` later gives an estimate of the topic's size. The value is
-   * cleared when the estimate is no longer close to the limit.
+   * Lets `isUnderPressure` notice that a topic or handler is still close to its own limit. When
+   * `admit` sees such a topic, it stores here the size of everything else in the share. `bytes -
+   * othersBytes` then estimates the topic's current size. The field is cleared once that estimate
+   * is no longer close to the limit.
    */
   private othersBytes: number | undefined
 

@@ -74,10 +74,7 @@ export class Slices {
    * must end, or undefined between runs.
    */
   private runEndsAt: number | undefined
-  /**
-   * While callbacks are running, the time at which they started. Otherwise, the time up to which
-   * `applicationMs` has been counted.
-   */
+  /** The start of the period that has not been added to `applicationMs` or `usedMs` yet. */
   private countedAt = 0
   /**
    * The time spent in this turn by the application's other work (`applicationMs`), and by callbacks
@@ -124,9 +121,9 @@ export class Slices {
   }
 
   /**
-   * Call this when a callback has returned or resolved a promise. More of its work will run in a
-   * microtask, where we cannot stop it. We therefore start at most `BATCH` such callbacks at a
-   * time.
+   * Counts a callback whose work continues in a microtask, for example because it returned a
+   * promise. We cannot stop that work when the time is up, so we start at most `BATCH` such
+   * callbacks at a time.
    */
   countAsync(): void {
     this.unsettled++
@@ -171,8 +168,9 @@ export class Slices {
 
   private readonly endTurn = (): void => {
     this.turn = 'ending'
-    // Some runtimes start this deferred task before the microtasks of the previous task have run. A
-    // run of callbacks may therefore still be in progress. If so, `endRun` will close the turn.
+    // Some runtimes call this deferred task while promise continuations of earlier callbacks are
+    // still pending. Their time belongs to this turn, so `endRun` calls `closeTurn` once they have
+    // run.
     if (this.runEndsAt !== undefined) return
     if (this.jobs.size > 0 && this.beginRun()) this.runBatch()
     else this.closeTurn()
@@ -181,9 +179,9 @@ export class Slices {
   private closeTurn(): void {
     this.countApplication()
     const { applicationMs, carriedMs, usedMs } = this
-    // After a slow turn, keep measuring for one more turn. Slow callbacks make the lag timer fire
-    // late, and it then calls `blocked`. If we had stopped measuring, `blocked` would mistake our
-    // own delay for the application's other work.
+    // After a slow turn, keep measuring time for one more turn. Slow callbacks delay the timer that
+    // measures event loop lag, and that timer then calls `blocked`. In the `idle` state, `blocked`
+    // would count the callbacks' time as the application's other work.
     if (this.jobs.size === 0 && applicationMs + usedMs <= SLICE_MS) this.turn = 'idle'
     else this.openTurn(Math.max(0, Math.min(applicationMs, carriedMs + applicationMs - usedMs)))
   }

@@ -58,9 +58,9 @@ export class WaitBudget {
   begin(name: string, dataBytes = 0): Wait | undefined {
     const account = this.accountOf(name)
     const bytes = CALL_BYTES + dataBytes
-    // Limit this feature to three quarters of the memory for calls, even if each call uses a new
-    // name. `admit` refuses when its second argument reaches the free memory. A third of our total
-    // reaches it when we use 75% and 25% is free.
+    // Limit this feature to 75% of the memory for calls, even if each call uses a new name. `admit`
+    // refuses once its second argument is as large as the free memory. With `this.bytes / 3`, that
+    // happens when the feature holds three times as much as is free.
     if (!this.share.admit(bytes, Math.max(account.bytes, this.bytes / 3))) return undefined
     this.bytes += bytes
     account.calls++

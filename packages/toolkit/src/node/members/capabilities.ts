@@ -104,7 +104,8 @@ export class Capabilities {
   }
 
   /**
-   * Whether the member supports the capability. Returns false until the member's state has arrived.
+   * Whether the member supports the capability. Returns false until the state entry that announces
+   * the capability has arrived.
    */
   has(member: string, capability: Capability): boolean {
     const { entry, field }: CapabilityMarker = CAPABILITIES[capability]
@@ -114,8 +115,8 @@ export class Capabilities {
   }
 
   /**
-   * Whether the member is known not to support the capability. Like `has`, returns false until its
-   * state has arrived.
+   * Whether the member is known not to support the capability. Unlike `!has`, this is false until
+   * the member's whole state has arrived.
    */
   lacks(member: string, capability: Capability): boolean {
     return this.state.instanceOf(member) !== undefined && !this.has(member, capability)

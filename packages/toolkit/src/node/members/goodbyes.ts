@@ -1,9 +1,9 @@
 import { Emitter } from '../../common/emitter.ts'
 
 /**
- * The maximum number of half-confirmed leaves that we remember. A graceful leave takes two
- * messages: gossip's leave message and the process's own `bye`. Above this limit we forget the
- * oldest leave, which then counts as a failure.
+ * A graceful leave takes two messages: gossip's leave message and the process's own `bye`. This is
+ * the maximum number of leaves that may wait for their second message. Above this limit we forget
+ * the oldest leave, which then counts as a failure.
  */
 const MAX_UNMATCHED = 1_000
 

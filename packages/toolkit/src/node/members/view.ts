@@ -12,9 +12,9 @@ import { ownerOf, ownersOf } from './rendezvous.ts'
 const RANK = 'ready'
 const LEAVING = 'ends'
 /**
- * The id of a member state entry that means "I have joined, but I may not know all older
- * processes". A short network outage could be hiding them. The process removes the entry once it
- * has ruled that out, or when joining times out.
+ * The id of a member state entry that means "I have joined, but a short network outage may be
+ * hiding older processes from me". The process removes the entry once it is sure that no older
+ * process is hidden, or when joining times out.
  */
 export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'
@@ -131,8 +131,8 @@ export class View {
   /**
    * Returns the processes that may own keys, optionally only those with the given handler. Peers
    * whose main thread is blocked never qualify. Leaving processes qualify only as a last resort.
-   * The same goes for this process right after a long block, because its peers have taken over its
-   * keys.
+   * Right after a long block, this process is also only a last resort, because its peers have taken
+   * over its keys.
    */
   candidates(handler?: string): readonly string[] {
     const { lag, membership, state } = this.node

@@ -45,8 +45,8 @@ const inboxLimits = {
    */
   freedPart: 1 / 8,
   /**
-   * An overflow aims to free at most this many bytes, so that trimming the queue does not block the
-   * event loop for long.
+   * Caps the number of bytes that an overflow aims to drop from each topic, so that trimming the
+   * queue does not block the event loop for long.
    */
   freedBytes: 16 * 1024 * 1024,
   /** A message that has waited this long causes a warning, at most once a minute. */
@@ -149,8 +149,8 @@ export class Inbox implements Job {
   }
 
   /**
-   * Resumes the `for await` loops that wait for a time slice. If none is waiting, delivers the
-   * oldest queued messages. Returns whether more work remains.
+   * Resumes up to `BATCH` paused `for await` loops. If no loop is paused, delivers the messages of
+   * the oldest queue entry. Returns whether more work remains.
    */
   step(): boolean {
     const { entries, loops } = this
@@ -199,9 +199,10 @@ export class Inbox implements Job {
     const { share, clock, slices } = this.host
     keep(entry, clock.now())
     entry.callbacksMsBefore = slices.callbacksMs
-    // One topic may use half of the memory for messages, and all topics together three quarters.
-    // The rest is for `for await` loops and map changes. `admit` refuses when its second argument
-    // reaches the free memory. A third of our total reaches it when we use 75% and 25% is free.
+    // One topic may use half of the memory for messages, and all topics together 75%. The rest is
+    // for `for await` loops and map changes. `admit` refuses once its second argument is as large
+    // as the free memory. With `this.bytes / 3`, that happens when the queue holds three times as
+    // much as is free.
     const fits = share.admit(entry.bytes, Math.max(entry.receiver.backlogBytes, this.bytes / 3))
     if (!fits) share.add(entry.bytes)
     this.entries.push(entry)
