@@ -38,8 +38,9 @@ export class MapHandover {
   }
 
   /**
-   * Whether exiting now could lose map data. That is so while a transfer is running, and while all
-   * the peers that could take over are still joining, and so may have only part of the maps.
+   * Whether exiting now could lose map data that a peer could still take over. That is so while a
+   * transfer is running. It is also so while all such peers are still joining, because they may
+   * have only part of the maps.
    */
   get isUnfinished(): boolean {
     const { successors, store, node } = this

@@ -145,7 +145,8 @@ export class Maps implements Feature {
   }
 
   /**
-   * Whether this process has opened the map, by `cluster.map` or to answer an operator's request.
+   * Whether this process has the map open, for example through `cluster.map` or to answer an
+   * operator's request. An unused map stops being open if it is garbage collected.
    */
   isOpen(name: string): boolean {
     return this.opened.get(prefixOf(name)) !== undefined

@@ -43,8 +43,8 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   for (const member of membership.peers) present(member)
   membership.present.add(present)
   // Keep replicating to a member until it has left or its failure is confirmed. An early failure
-  // report may be wrong. The member must then not miss any write, least of all one that was made
-  // before a lease was released.
+  // report may be wrong, and a member that is still alive must not miss any write. That matters
+  // most for writes made under a lease, which the next holder has to see.
   provisional.confirmed.add((name) => {
     replica.absent(name)
     for (const successor of membership.peers) if (successor.name === name) present(successor)

@@ -2,8 +2,8 @@ import type { HealthReason } from './health.ts'
 
 /**
  * Which of an adapter's clients to disconnect. `polling` selects only the clients that keep opening
- * new connections, as HTTP long polling does. They must go first, because the servers are about to
- * stop listening.
+ * new connections, as HTTP long polling does. They are disconnected first, because they cannot open
+ * another connection once the servers have stopped listening.
  */
 export type Clients = 'polling' | 'all'
 
@@ -23,7 +23,8 @@ export interface Feature {
    * Moves anything that clients are routed to, such as live objects, to other processes. It is
    * called after a shutdown signal while the servers still listen, but only if hearsay itself is
    * going to exit the process.
-   * @param startsAt when the shutdown delay ends. The time limit for running work starts then.
+   * @param startsAt the time at which the shutdown delay ends. Running work gets a limited time to
+   * finish, which is measured from then.
    */
   vacate?(startsAt: number, deadline: number): Promise<unknown>
   /**
@@ -57,9 +58,9 @@ export interface Feature {
    */
   completeWork?(deadline: number): unknown
   /**
-   * Describes any shared state that no remaining process has a copy of, for a warning. Called at
-   * the end of a shutdown that a signal started, unless the process seems to run on a developer's
-   * machine.
+   * Describes the shared state that will be lost because no remaining process has a copy. The node
+   * logs the description as a warning. It calls this hook at the end of a shutdown that a signal
+   * started, unless the process seems to run on a developer's machine.
    */
   lastCopy?(): string | undefined
   /**

@@ -19,8 +19,8 @@ export class InitialCopy {
   private readonly node: ClusterNode
   private sources: () => readonly CopySource[] = () => []
   /**
-   * True once the process has joined with a full copy, or has given up waiting. `SharedWrites`
-   * handles later writes.
+   * True once the process has joined with a full copy of the maps, or has given up waiting. From
+   * then on, `SharedWrites` ensures that a lease's next holder sees the previous holder's writes.
    */
   private isOver = false
   private waitingSince: number | undefined
@@ -63,9 +63,11 @@ export class InitialCopy {
   }
 
   /**
-   * The members whose maps we still wait for. At first that includes unreachable members, because
-   * they may only be busy. That changes once we have a full copy from one process that has finished
-   * joining. We then wait only for reachable members, and only while we are still joining.
+   * Returns the members whose maps we still have to copy.
+   *
+   * Until we have a full copy from a process that has finished joining, we wait even for
+   * unreachable members, because they may only be busy. With such a copy, we wait only for
+   * reachable members, and only until we have joined.
    */
   private awaited(): string[] {
     const { node } = this

@@ -16,8 +16,9 @@ import { type KeyState, type Tally, tallyCodec } from './tally.ts'
 
 const MAX_KEYS = 100_000
 /**
- * How long the entry of a key is kept while its count is zero. Such an entry is only needed by
- * other operations on the key that timed out at the same time.
+ * How long an entry is kept after an operation has left its count at zero. It is not deleted at
+ * once, because other operations on the key may have timed out together with that one, and still
+ * need the entry.
  */
 const EMPTY_MS = 1_000
 /**
@@ -292,7 +293,7 @@ export class LastSeen {
   }
 
   /**
-   * Replaces the guessed end of a key's window with the end that the owner reported. The local
+   * Corrects the guessed end of a key's window, if the owner reports an earlier end. The local
    * count is kept, because the owner may not have processed all the operations that timed out.
    */
   correctGuess(key: string, resetAfterMs: number): void {
@@ -323,8 +324,8 @@ export class LastSeen {
   }
 
   /**
-   * Whether the operation has a cost, and its key is known to be blocked or to have used up its
-   * limit. Always false for a `set` or `delete`.
+   * Whether the operation has a positive cost, and its key is known to be blocked or to have used
+   * up its limit. Always false for a `set` or `delete`.
    */
   refuses(take: Take): boolean {
     const seen = this.find(this.clock.now(), take.key)
@@ -377,8 +378,8 @@ export class LastSeen {
    *
    * Suppose that process P sent a `set` to owner A, and the key then moved to B. B may have
    * received the resulting count without the logical time of the `set`. If we sent the `set` to B,
-   * it would be applied twice. So we leave that to P, unless we have counted operations on the key
-   * since.
+   * it would be applied twice. So we normally leave it to P to send the `set` to B. We send it
+   * ourselves only if our own entry for the key is not empty.
    */
   private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
     const reset = this.pending.get(now, key)
@@ -388,9 +389,9 @@ export class LastSeen {
   }
 
   /**
-   * Whether an owner's report about a key is up to date. It is outdated if the owner has yet to
-   * process a `set` or `delete` that this process knows of. If the report is accepted, the key's
-   * last `set` or `delete` is recorded as confirmed.
+   * Whether an owner's report about a key is up to date. It is outdated if it predates an
+   * unconfirmed `set` or `delete` that this owner still has to apply (see `pendingFor`). If the
+   * report is accepted, the key's last `set` or `delete` is recorded as confirmed.
    */
   private accepts(now: number, key: string, setAt?: number, owner?: string): boolean {
     if (this.hasPendingResets) {
@@ -440,8 +441,9 @@ export class LastSeen {
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
-    // An owner that reports the key as used up has caught up, so `overrules` need not distrust its
-    // later answers. Negative infinity turns that check off.
+    // After a stall, an owner may wrongly allow a key, so `overrules` may ignore its answers. That
+    // is unnecessary once the owner itself reports the key as used up. Negative infinity turns the
+    // check off.
     seen.refusesUntil = isUsedUp ? Number.NEGATIVE_INFINITY : undefined
     this.classify(at, key, seen, isUsedUp)
   }
@@ -523,12 +525,12 @@ function shareOf({ cost, limit }: Take, processes: number): number {
 }
 
 /**
- * Whether to replace a key's entry in `LastSeen` with `state`, our count from when we owned the
- * key.
+ * Whether our count from when we owned a key (`state`) should replace the key's entry in
+ * `LastSeen`.
  *
- * An entry that we built from unanswered operations is a guess, so a higher count or a block
- * replaces it. But if a new owner has reported the entry's count, we keep it even if it is lower.
- * The key may have been set or deleted since we owned it.
+ * An entry that we built from unanswered operations is only a guess. `state` replaces it if `state`
+ * has a higher count or is blocked. An entry that a new owner has reported is always kept, because
+ * the key may have been set or deleted since we owned it.
  */
 function isGuessBelow({ isEndGuessed, count, late }: SeenCount, state: KeyState): boolean {
   return isEndGuessed && (state.isBlocked || Math.max(count, late) < state.count)

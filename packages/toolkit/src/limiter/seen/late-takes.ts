@@ -80,9 +80,10 @@ export class LateTakes {
       const announcement = { ...received, from }
       const undecided = this.undecided.get(received.owner)
       undecided?.held.push(announcement)
-      // While our own batches wait for the same owner, `end` counts these operations later, in
-      // Lamport order. A `set` or `delete` cannot wait, because the next operations must be counted
-      // after it. Applying it again later has no effect.
+      // While our own batches wait for the same owner, the announced operations are held back, and
+      // `end` counts them in Lamport order. But a `set` or `delete` is applied now, so that new
+      // operations on its key start from the new count. `end` applies it a second time, which has
+      // no effect.
       const isDue = (take: Take) => !undecided || (take.at !== undefined && overwrites(take))
       this.count({ ...announcement, takes: received.takes.filter(isDue) })
     })

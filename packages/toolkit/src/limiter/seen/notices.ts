@@ -138,9 +138,9 @@ export class Notices {
     this.sendChanges(others, changes)
     if (caller !== undefined && remembering.includes(caller)) {
       // The caller must get our answer before a notice whose count includes its operations. If it
-      // read the notice first and then timed out, it would count them twice. Urgent notices and
-      // those of deleted keys need not wait. They report a `set` or `delete`, so their counts
-      // include no earlier operations.
+      // read the notice first and then timed out, it would count them twice. A notice need not wait
+      // if it is urgent, or if its key was deleted. Such a notice reports a `set` or `delete`, so
+      // its count includes no earlier operations.
       const waits = ([key]: Change): boolean =>
         key !== urgentKey && this.table.keyStateOf(key) !== undefined
       const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]

@@ -28,8 +28,9 @@ export class CountRecovery {
   private doneView: string | undefined
   private isRunning = false
   /**
-   * Tracks the operations that have arrived but are not counted yet, by caller and key. Each
-   * promise resolves when they are counted.
+   * Tracks the operations that have arrived but are not counted yet. The map is keyed by caller and
+   * rate limit key. Each value is a promise that resolves when it is those operations' turn to be
+   * counted.
    */
   private readonly uncounted = new Map<string, Promise<unknown>>()
   private listedOwners: readonly string[] | undefined
@@ -77,7 +78,8 @@ export class CountRecovery {
   /**
    * Prevents a caller's operations from being counted twice. A caller that times out counts them
    * locally, and may send us the resulting count. If we adopted that count and then counted the
-   * operations, we would include them twice. So its count waits until we have counted them.
+   * operations, we would include them twice. So we count the operations first, and only then
+   * process the caller's count.
    * @param fetched resolves when the keys' entries have arrived from their former owners. The
    * operations are counted right then, before any later ones.
    */

@@ -6,8 +6,8 @@ import type { Codec } from '../owned/wire.ts'
 export interface KeyState {
   readonly count: number
   /**
-   * How long the count stays at least this high, unless a `set`, a `delete` or a negative cost
-   * lowers it.
+   * How long the count stays at least this high, unless a later operation lowers the count or
+   * shortens the window.
    */
   readonly resetAfterMs: number
   /** True if the key is refused until `resetAfterMs` has passed, whatever its count. */

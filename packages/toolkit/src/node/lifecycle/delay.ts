@@ -10,8 +10,8 @@ import type { Servers } from '../../runtime/servers/servers.ts'
 const ROOM_MS = 1_000
 
 /**
- * Returns the shutdown delay. If PM2 would kill the process because of the delay, warns and returns
- * 0.
+ * Returns the shutdown delay. If the delay would leave less than `ROOM_MS` before PM2 kills the
+ * process, warns and returns 0.
  */
 export function allowedDelay(delayMs: number, { killTimeoutMs }: Sender, logger: Logger): number {
   if (delayMs === 0 || killTimeoutMs === undefined || delayMs + ROOM_MS <= killTimeoutMs)

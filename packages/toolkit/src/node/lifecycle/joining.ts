@@ -7,9 +7,9 @@ import { type Process, UNSURE } from '../members/view.ts'
 import type { ClusterNode } from '../node.ts'
 
 /**
- * `join` resolves at most this long after the node was created, even if the process is still
- * joining then. It can resolve later if opening the node was slow. The value is chosen so that
- * `joinCluster` normally takes under five seconds.
+ * `join` stops waiting this long after the node was created, even if the process is still joining.
+ * If opening the node was slow, `join` still gets half of this time to meet the peers. The value is
+ * chosen so that `joinCluster` normally takes under five seconds.
  */
 const RESOLVE_MS = 4_500
 /**
@@ -47,8 +47,9 @@ export class Joining implements Feature {
   /** Whether `join` has resolved. The process may still be joining. */
   hasResolved = false
   /**
-   * The time at which joining was completely over. If the process also had to rule out that a
-   * network outage hides older processes (see `isUnsure`), this is the end of that wait.
+   * The time at which joining ended. A process that has joined may still have to rule out that a
+   * network outage hides older processes (see `isUnsure`). In that case, this is set only when that
+   * wait ends.
    */
   endedAt: number | undefined
   /**
@@ -198,9 +199,9 @@ export class Joining implements Feature {
   }
 
   /**
-   * Lets `join` resolve early if a coordinator makes all lease decisions. It then only waits until
-   * no new member or data has arrived for `QUIET_MS`. It counts polls instead of elapsed time, so
-   * that a blocked event loop does not use up the wait.
+   * Lets `join` resolve early if a coordinator makes all lease decisions. In that case, this method
+   * resolves once no new member or data has arrived for `QUIET_MS`. That time is measured by
+   * counting polls, so that a blocked event loop does not use up the wait.
    */
   private async untilQuiet(): Promise<void> {
     const { node, needsNoPeers } = this
@@ -311,7 +312,8 @@ export class Joining implements Feature {
    *
    * An address that refuses connections may be unused, or cut off by an outage. So the oldest known
    * process waits until the refusals have lasted longer than a short outage would. The other
-   * processes are sure as soon as they meet a process that is sure.
+   * processes wait until they meet a process that is sure. Either way, the state of every
+   * responsive peer must have arrived.
    */
   private isSure(): boolean {
     const { view, self } = this.node
