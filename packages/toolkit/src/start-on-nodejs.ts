@@ -31,9 +31,9 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {
-    // On a Deno without BroadcastChannel, releases 0.3 and 0.4 crashed at the start, so throwing
-    // breaks no application that worked with them. On other outdated runtimes a single process
-    // works, so we only warn.
+    // Refuse to start on a Deno without BroadcastChannel. That breaks no working application,
+    // because releases 0.3 and 0.4 already crashed there at the start. On other outdated runtimes a
+    // single process works, so we only warn.
     if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
     settings.logger.warn(problem)
   }

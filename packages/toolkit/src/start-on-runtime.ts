@@ -56,8 +56,8 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
     })
   }
   // A leaving process needs a peer to take over its state. With a `join` list or function, a new
-  // process may not know this one, so we search for it when we leave. The temporary folder and a
-  // coordinator list every process, so there the new process finds us.
+  // process may not know this one, so we search for it when we leave. Discovery through a temporary
+  // folder or a coordinator needs no search: both list every process, so the new process finds us.
   if (discovery.by === 'addresses' || discovery.by === 'function') {
     node.add(new SuccessorSearch(node, discovery.by === 'addresses' ? discovery.addresses : []))
   }

@@ -94,8 +94,9 @@ async function move(node: ClusterNode, log: StreamLog): Promise<void> {
 }
 
 /**
- * Pulls a whole stream from the process that offered it. Returns undefined if that process gives
- * up, or if the stream needs more memory than the offer said.
+ * Pulls a whole stream from the process that offered it. Returns undefined if that process has
+ * dropped the stream or no longer waits for our reply. It also gives up between pages if the chunks
+ * already need more memory than the offer said.
  */
 export async function pullAll(
   node: ClusterNode,

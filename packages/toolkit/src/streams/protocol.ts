@@ -51,9 +51,10 @@ export const streamLimits = {
   /** The memory that each chunk uses in addition to its data. */
   chunkOverheadBytes: 64,
   /**
-   * The size up to which a stream counts as small. However small the heap is, such a stream never
-   * fails with ERR_TOO_LARGE for its total size. A leaving process hands it over in a single
-   * request, so it must fit even if escaping doubles its size.
+   * The size up to which a stream counts as small. A small stream never fails with ERR_TOO_LARGE
+   * for its total size, however small the heap is. A leaving process hands a small stream over in a
+   * single request. JSON escaping can double its size, so this limit is half the maximum size of a
+   * request.
    */
   smallStreamBytes: 8 * 1024 * 1024,
   /**
@@ -98,8 +99,8 @@ export interface StreamId {
 export interface Pull extends StreamId {
   readonly from: number
   /**
-   * The page ends with the chunk that brings it to this size. Default: `PAGE_BYTES`, which is also
-   * the maximum.
+   * The page ends at the latest with the chunk that brings it to this size. Default: `PAGE_BYTES`,
+   * which is also the maximum.
    */
   readonly maxBytes?: number
 }

@@ -4,8 +4,8 @@ import { PAGE_BYTES, POLL_MS, PULL, type Pull } from './protocol.ts'
 const PULL_MS = POLL_MS + 3_000
 export const SMALL_PAGE_BYTES = 16 * 1024
 /**
- * Requests for full-size pages may use this fraction of the memory budget for waiting calls. Beyond
- * that, readers ask for small pages.
+ * Readers ask for small pages once the pending page requests use this fraction of the memory budget
+ * for waiting calls. For this check, every request counts as a full-size page.
  */
 const LARGE_PAGES_SHARE = 1 / 8
 

@@ -74,7 +74,7 @@ export class ReaderMemory {
     usage.copy?.end()
     if (bytes <= SMALL_PAGE_BYTES) return true
     // A chunk may use half of the free memory, leaving the rest to other calls. If no other reader
-    // holds a copy, a chunk of any size is allowed.
+    // has a reservation, a larger chunk is allowed too, but we reserve only that half for it.
     const mostBytes = Math.floor(share.room / 2)
     if (bytes > mostBytes && copies.size > 0) return share.refuse()
     usage.copy = copies.begin(key, Math.min(bytes, mostBytes))

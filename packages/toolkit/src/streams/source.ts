@@ -2,9 +2,9 @@ import { detached } from '@hearsay/memberlist/internal'
 import type { Slices } from '../node/load/slices.ts'
 
 /**
- * Iterates over a producer's chunks, and closes the source as soon as the signal aborts. A plain
- * loop would first wait for the next chunk, which may never come. The iteration also yields to the
- * event loop whenever the application's time slice is used up.
+ * Iterates over a producer's chunks, and asks the source to close as soon as the signal aborts. A
+ * plain loop would first wait for the next chunk, which may never come. The iteration also yields
+ * to the event loop whenever the application's time slice is used up.
  * @throws TypeError
  */
 export function chunksOf(
@@ -38,8 +38,8 @@ interface NodeStream {
 const END: IteratorResult<unknown> = { done: true, value: undefined }
 
 /**
- * Returns an iterator whose `return` takes effect at once. The built-in iterators of web and Node
- * streams delay `return` until the pending `next` has settled.
+ * Returns an iterator over the source. For web and Node streams, its `return` closes the stream at
+ * once. Their built-in iterators would delay `return` until the pending `next` has settled.
  */
 function iteratorOf(source: unknown): AsyncIterator<unknown> {
   // Accept only objects. A string is iterable too, but would be sent one character at a time.

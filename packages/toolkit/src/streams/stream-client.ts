@@ -70,8 +70,9 @@ export const PATIENCE_MS = 500
 const FIND_MS = 10_000
 const RETRY_MS = 100
 /**
- * How long a reader pauses before it retries after an overload. Either the process that has the
- * stream refused our request, as it may after being blocked, or we had no memory for the chunk.
+ * How long a reader pauses before it retries after an overload. Either we had no memory for the
+ * chunk, or the process that has the stream refused our request. That process may refuse requests
+ * after its event loop was blocked.
  */
 const REFUSED_MS = 500
 const MOST_FAILED_PULLS = 3

@@ -67,7 +67,8 @@ export class StreamLog implements StreamId {
   }
 
   /**
-   * Returns the requested page. If there are no new chunks, it first waits up to `POLL_MS` for one.
+   * Returns the requested page. If the stream is still running and has no new chunks, it first
+   * waits up to `POLL_MS` for one.
    */
   page(pull: Pull): Page | Promise<Page> {
     const hasNews = (): boolean => pull.from < this.chunks.length || this.end !== undefined
@@ -83,8 +84,8 @@ export class StreamLog implements StreamId {
     let to = from
     for (let bytes = 0; to < last && bytes < pageBytes; to++) {
       const size = sizeOf(chunks[to])
-      // Send a large chunk alone. Other chunks or an error's stack trace could make the reply too
-      // large.
+      // Send a large chunk alone, because the reply could otherwise become too large. Even the
+      // stream's end waits for the next page, since it may contain an error with a stack trace.
       if (size > LARGE_CHUNK_BYTES && to === from) return { chunks: [chunks[to]] }
       if (size > LARGE_CHUNK_BYTES) break
       bytes += size

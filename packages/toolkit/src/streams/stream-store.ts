@@ -149,8 +149,8 @@ export class StreamStore implements Feature {
   }
 
   /**
-   * Moves streams to other processes once more, if any has started since the first `handOver` of
-   * this shutdown.
+   * Refuses new streams from now on. If a stream has started since `handOver` was last called, it
+   * runs the handover again.
    */
   async completeWork(deadline: number): Promise<void> {
     this.isClosing = true
@@ -175,8 +175,8 @@ export class StreamStore implements Feature {
   /**
    * Whether there is room for another stream. Running streams will grow, so we reserve the average
    * size of a finished stream for each of them. This reserve is only a guess, so we cap it at the
-   * memory in use. While less than about half of the budget is in use, the reserve therefore fits
-   * in the rest.
+   * memory in use. With that cap, the reserve causes no refusal until about half of the budget is
+   * in use.
    */
   private hasRoom(key: string, bytes: number): boolean {
     const { share, logs } = this
@@ -193,8 +193,9 @@ export class StreamStore implements Feature {
     this.logs.set(log.key, log)
     this.share.add(log.memoryBytes)
     this.node.state.set(STREAM + log.key, log.generation)
-    // Send the stream's member state entry now. The code that runs next may block this thread, and
-    // the entry would then be the only way for other processes to learn of the stream.
+    // Announce the stream in our member state now, because the code that runs next may block this
+    // thread. We could then answer no requests, so other processes could learn of the stream only
+    // from that announcement.
     this.node.state.flush()
   }
 

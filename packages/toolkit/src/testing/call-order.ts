@@ -5,8 +5,9 @@ import type { Scheduler } from '../runtime/virtual/scheduler.ts'
 type Around = (call: () => unknown) => unknown
 
 /**
- * Removes two races of a real network from tests. A call waits until earlier handlers and
- * subscriptions are known to all processes, and it resolves only after its messages have arrived.
+ * Removes two races of a real network from tests. A call such as `ask` or `publish` waits until
+ * earlier handlers and subscriptions are known to all processes. It also resolves only after its
+ * messages have arrived.
  */
 export class CallOrder {
   private readonly scheduler: Scheduler
@@ -33,8 +34,7 @@ export class CallOrder {
       topic: this.onResult({ subscribe: announce, publish: ordered }),
       limiter: this.onResult({ take: ordered }),
       // A write must start at once, so that this process can read the value right after the call.
-      // Unlike an `ordered` call, it does not wait until the peers know of new handlers and
-      // subscriptions.
+      // It therefore does not wait until the peers know of new handlers and subscriptions.
       map: this.onResult({ set: delivered, delete: delivered }),
     })
   }

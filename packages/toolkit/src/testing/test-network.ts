@@ -64,9 +64,9 @@ export interface TestNetwork extends AsyncDisposable {
   /** Like `pause`, but the machine is also off the network, and only its wall clock advances. */
   suspend(cluster: Cluster, durationMs: number): void
   /**
-   * Simulates synchronous work: the process's event loop is blocked while its gossip continues. The
-   * call advances time, and resolves before the delayed timers and messages run. `advance(0)` lets
-   * them run.
+   * Simulates synchronous work by blocking the process's event loop. Its gossip continues, unless
+   * it joined with `thread: false`. The call advances time, and resolves before the delayed timers
+   * and messages run. `advance(0)` lets them run.
    */
   block(cluster: Cluster, durationMs: number): Promise<void>
   /** Creates a coordinator. Partitions do not separate a process from it. */

@@ -81,8 +81,8 @@ export class Topic<Data> {
   // The emitters and the loop queue are created on demand, since a process may have a topic for
   // each of its users.
   /**
-   * The message listeners. We drop the emitter with its last listener, because the memory budget
-   * does not account for unsubscribed topics.
+   * The message listeners. The memory budget counts this emitter only while the topic is
+   * subscribed, so we drop the emitter with its last listener.
    */
   private listeners:
     | Emitter<[data: Data, delivery: Delivery, headers: string | undefined, bytes: number]>

@@ -92,8 +92,8 @@ export class Topics implements Feature {
    */
   private onUnhandledGap(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node
-    // Once we have left, we miss the goodbyes of processes that leave at the same time, and the
-    // links report that as a gap. It is harmless, since nothing is listening any more.
+    // Do not warn after we have left, since nothing is listening any more. Gaps are expected then:
+    // if another process leaves at the same time, we miss its goodbye, and that counts as a gap.
     if (this.node.isClosed) return
     if (!name.startsWith(RESERVED) || !this.warnings.admit(clock.now())) return
     logger.warn(

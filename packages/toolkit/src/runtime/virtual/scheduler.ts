@@ -23,8 +23,8 @@ const { setImmediate, nextTick } = realTimers
 
 /**
  * Virtual time for code that uses promises. The scheduler runs one event, lets all microtasks
- * finish, and then runs the next. Time advances while a `hold` is active or messages are in flight,
- * and stands still otherwise.
+ * finish, and then runs the next. Time advances while a `hold` is active or `settle` is waiting.
+ * Otherwise it stops as soon as no event is due within `QUIET_MS`.
  */
 export class Scheduler {
   now = 0
