@@ -4,18 +4,18 @@ const WHEEL = 4_096
 const NONE = -1
 
 /**
- * A priority queue of events, ordered by time and then by insertion. An event is in one of three
- * places:
+ * A priority queue of events, ordered by time and then by insertion. Time is divided into ticks of
+ * 1 ms. An event is in one of three places:
  *
- *   near    a heap with four children per node: everything that is due by the end of the current tick
- *   wheel   an unordered list for each of the next ticks. It moves to the heap when its tick comes.
- *   far     a list of everything later. It is searched once per turn of the wheel.
+ *   near    a heap with four children per node, for events due by the end of the current tick
+ *   wheel   a ring of unordered lists, one per coming tick. A list moves to the heap at its tick.
+ *   far     a list of all later events. It is searched when the wheel wraps around or is empty.
  *
  * Most events are timers that are due in about a second. In a single heap, they would be reordered
  * again and again. Here only a few are sorted at a time, just before they are due.
  *
- * An event is a row in several columns. Heap and lists store row numbers, since the garbage
- * collector would have to track every reference that is moved.
+ * An event's fields are stored in parallel arrays, and its index there is called its row. The heap
+ * and the lists store rows, since the garbage collector would have to track every moved reference.
  *
  * The queue stays small: it holds mainly the packets in flight, and a few timers for each member.
  */

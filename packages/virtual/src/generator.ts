@@ -3,7 +3,7 @@ const TWO_32 = 2 ** 32
 /**
  * Random numbers that are the same on every machine: sfc32 (Chris Doty-Humphrey's Small Fast
  * Counting generator, 128 bits of state) in 32-bit integer arithmetic. Everything derived from them
- * uses only + - * / and comparisons, which IEEE 754 defines exactly.
+ * uses only + - * /, rounding and comparisons, which are all defined exactly.
  */
 export class Generator {
   private a: number

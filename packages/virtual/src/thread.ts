@@ -50,7 +50,8 @@ export class VirtualThread {
     Math.floor(this.error.epochMs + Math.max(this.world.now, this.busyUntil))
 
   /**
-   * Sets a timer, and returns a function that cancels it. As in Node.js, it takes at least 1 ms.
+   * Sets a timer, and returns a function that cancels it. As in Node.js, the delay is at least 1
+   * ms.
    */
   readonly after = (delayMs: number, task: Task): Task => {
     let pending: Task | undefined = task
