@@ -12,8 +12,8 @@ import type { Driver } from './peers/driver.ts'
 const DECIDING_TURN_MS = 2_500
 /**
  * How long application callbacks may keep one turn of the event loop busy while other processes
- * renew their leases with this process. Such a holder may block its own event loop repeatedly, and
- * read its sockets only between blocks. Our reply must have arrived by its next read.
+ * renew their leases with this process. A lease holder may block its own event loop repeatedly, and
+ * read its sockets only between blocks. Our reply to its renewal must arrive before its next read.
  */
 const ACCEPTING_TURN_MS = 1_250
 

@@ -5,8 +5,9 @@ import type { ClaimRequest } from '../store/lease-store.ts'
 import type { Ticket } from './machine/lease-client.ts'
 
 /**
- * Processes of versions 0.1 and 0.2 vote separately, and could grant a name that the current vote
- * has granted. So while they are present, this process must win each claim and lease from them too.
+ * Processes of versions 0.1 and 0.2 hold a vote of their own. They could grant a name that the
+ * newer processes have already granted. So while they are present, this process must win each claim
+ * and lease from them too.
  */
 export interface OlderAcceptors {
   readonly arePresent: boolean

@@ -21,9 +21,9 @@ import { isProcessId, nameOf } from './protocol.ts'
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
 /**
- * A renewal is late if it comes more than this long after the previous one. The event loop may have
- * been blocked, and the lease might not survive another block. So a late renewal is written to the
- * sockets immediately.
+ * A renewal is late if the last confirmed grant or renewal was sent more than this long ago. The
+ * event loop may have been blocked, and the lease might expire if it is blocked again. So a late
+ * renewal is written to the sockets immediately.
  */
 const LATE_MS = 750
 
@@ -38,8 +38,8 @@ export interface PendingGrant {
 }
 
 /**
- * Says why this process, which has no coordinator, may not win claims or leases by the peers' vote
- * while other processes use a coordinator.
+ * Holds back a process that has no coordinator while other processes use one. Each property is the
+ * reason why the process may not use the peers' vote now, or undefined if there is none.
  */
 export interface Gate {
   readonly obstacle: string | undefined
@@ -99,8 +99,8 @@ export class PeerStore implements LeaseStore {
    */
   get hasOrphanedLease(): boolean {
     const { driver } = this
-    // Skip the leases of version 0.2. Their holder's id is not a process id, so they would always
-    // seem to belong to a process that gossip does not list.
+    // Skip the leases of versions 0.1 and 0.2. Those versions do not name a lease's owner by its
+    // process id, so the owner would always seem to be missing from gossip.
     return driver.machine.owners.some((id) => isProcessId(id) && driver.statusOf(id) === 'absent')
   }
 
@@ -205,8 +205,8 @@ export class PeerStore implements LeaseStore {
 
   /**
    * Warns now if claims may have been lost because the acceptors that stored them are gone. The
-   * warning normally comes when those acceptors are replaced. Call this when a switch to a
-   * coordinator ends, because the replacement may then come too late or never.
+   * warning normally comes when the peers replace those acceptors. Call this when a switch to a
+   * coordinator ends, because the peers may never replace them after that.
    */
   warnOfLostClaims(): void {
     const lost = this.driver.machine.missingAcceptors
@@ -251,12 +251,12 @@ export class PeerStore implements LeaseStore {
     const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
       new Promise((resolve) => {
         settle = resolve
-        // The work may block the event loop repeatedly. Started in the middle of a turn, it could
-        // block twice before any timer runs. So start it at the end of this turn, which leaves room
-        // for a renewal between its first and second block.
+        // The holder's work may block the event loop repeatedly. If it started in the middle of a
+        // turn, it could block twice before any timer runs. So start it at the end of this turn,
+        // which lets a renewal go out between its first and second block.
         //
-        // Do not delay an old grant, though. It has probably waited through one block already, and
-        // might not survive another.
+        // Do not delay the work if over a quarter of the lease has already passed. The event loop
+        // has then probably been blocked once, and the lease might expire during another block.
         const done = (outcome: LeaseOutcome): void => {
           if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
             resolve(outcome)

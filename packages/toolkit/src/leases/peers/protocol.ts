@@ -59,12 +59,13 @@ export function usesPeers(store: unknown): boolean {
 export const NEWCOMER_WAIT = 'newcomer-wait'
 
 /**
- * The member state entry with a permanent lower bound for `NEWCOMER_WAIT`. A member that seems to
- * have failed may be on the other side of a network split. It can then keep its leases at the
- * coordinator for any length of time, so every later newcomer has to wait too.
+ * The member state entry with the minimum value of `NEWCOMER_WAIT`. This minimum never expires. A
+ * member that seems to have failed may be on the other side of a network split, and still renew its
+ * leases at the coordinator. That can go on for any length of time, so every later newcomer has to
+ * wait too.
  *
  * Only processes with a coordinator and a `minimum` above 1 set this entry. They set it once a
- * member has failed, and copy it from each other.
+ * member that uses a coordinator has failed, and copy it from each other.
  */
 export const SPLIT_WAIT = 'split-wait'
 

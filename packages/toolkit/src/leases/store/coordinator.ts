@@ -32,7 +32,7 @@ export interface CoordinatorConnection {
   readonly leases: LeaseStore
   readonly discovery: Discovery
   /**
-   * Reads and writes the application's `StoreRecord`. If this is missing, a process must join the
+   * Reads and writes the application's `StoreRecord`. Without a registry, a process must join the
    * cluster before it wins claims and leases. Processes then also do not check that they use the
    * same store.
    */
@@ -54,7 +54,8 @@ export interface StoreRecord {
   readonly location: string
   /**
    * True once every process uses the coordinator, so that the peers no longer vote on claims and
-   * leases. False in a new record.
+   * leases. False in a new record, and cleared again when a process without the coordinator
+   * appears.
    */
   readonly isEstablished: boolean
 }

@@ -4,8 +4,10 @@ export interface LeaseRequest {
   readonly name: string
   /**
    * Identifies one call in one process. If the outcome of a request is unknown, the retry uses the
-   * same holder. A lease request is retried only to free a lease that it may have won. So if that
-   * retry is granted, the caller releases the lease without running any work.
+   * same holder.
+   *
+   * An unanswered `acquire` may have won the lease. The caller repeats it only to get the token
+   * that `release` needs, and never runs work under that grant.
    */
   readonly holder: string
 }
@@ -100,8 +102,8 @@ export interface LeaseStore {
 export interface Lease extends Grant {
   readonly name: string
   /**
-   * Aborts when the lease is lost. A singleton's signal also aborts when the singleton is stopped,
-   * and an object's just before its lease is released.
+   * Aborts when the lease is lost. A singleton's signal also aborts when the singleton is stopped.
+   * An object's signal also aborts just before its lease is released.
    *
    * The signal normally aborts before another process can get the lease, but that is not
    * guaranteed. A process that is paused, or whose event loop is blocked, learns of the loss only

@@ -45,9 +45,9 @@ export class RenewalVotes {
    */
   private beyondDoubt(): number {
     const { epoch, host, liveness, tally } = this
-    // Do not wait for an acceptor that has confirmed its exit, even if gossip seems to list it.
-    // After a restart, gossip lists the same name again, and only a link would show that the name
-    // now belongs to a new process.
+    // Do not wait for an acceptor that has sent its final `bye` message, even if gossip seems to
+    // list it. After a restart, gossip lists the same name again, and only a link would show that
+    // the name now belongs to a new process.
     const remains = (id: string): boolean =>
       host.statusOf(id) !== 'absent' && !liveness.hasEnded(id)
     const stamps = epoch.acceptors.flatMap((id, voter) => (remains(id) ? tally.stampOf(voter) : []))

@@ -33,9 +33,9 @@ export class Replication {
   private readonly tokens: Tokens
   private readonly peers = new Map<string, CopyProgress>()
   /**
-   * After a network split, the other side's fencing tokens are copied together with the claims.
-   * `shareTokens` gives them this position in the claim log. The page of claims that covers the
-   * position also carries the tokens.
+   * The position in our claim log that stands for the fencing tokens from the other side of a
+   * network split (see `shareTokens`). The page of claims that covers this position also carries
+   * those tokens.
    */
   private tokensAt = 0
 

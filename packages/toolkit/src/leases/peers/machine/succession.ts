@@ -11,8 +11,8 @@ import { type Outcome, Proposer, type ProposerParts } from './proposer.ts'
  * `vacant`: there is no leader yet, or the leader is missing, not working or leaving. Other
  * processes can object if they still see a working leader.
  *
- * `forced`: this process is the leader itself, or an earlier proposer has given up. Other processes
- * cannot object.
+ * `forced`: this process is the leader itself, or an earlier proposer has been silent for
+ * `SEALED_MS`. Other processes cannot object.
  */
 type Reason = 'forced' | 'vacant'
 
@@ -27,8 +27,9 @@ const STAGGER_MS = 1_000
  */
 const SEALED_MS = 2_000
 /**
- * A process that wants to start a new epoch pauses whenever an older process is already trying to.
- * It stops pausing once it has wanted the new epoch for this long.
+ * A process that wants a new epoch gives way to a proposer that is ahead of it in `candidates`. It
+ * stops giving way once it has wanted the epoch for this long. This does not apply to the leader,
+ * or to a process that has already made its proposal.
  */
 const GIVE_WAY_MS = 15_000
 const OUTRANKED_MS = 300
@@ -131,8 +132,8 @@ export class Succession {
   private isOutdated(current: Epoch | undefined): boolean {
     const { host } = this.parts
     const present = current?.acceptors ?? []
-    // A leaving leader does not propose an epoch but waits to be replaced, unless all processes are
-    // leaving.
+    // A leaving leader waits to be replaced instead of choosing new acceptors, unless all processes
+    // that are up are leaving too.
     if (this.peerOf(host.self)?.isLeaving && !this.peerOf(this.candidates[0])?.isLeaving)
       return false
     const chosen = chooseAcceptors(this.parts, present)

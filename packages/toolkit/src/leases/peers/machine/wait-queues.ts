@@ -100,9 +100,9 @@ export class WaitQueues {
   }
 
   /**
-   * Removes and returns the first waiter whose process has repeated its request recently. That
-   * waiter is about to get the lease, so the other queued requests that wanted the lease only if it
-   * was free are refused.
+   * Removes and returns the waiter that gets the lease next. Skips waiters whose process has not
+   * asked for the name recently. If a waiter is found, the lease is no longer free, so this also
+   * refuses the other requests that do not want to wait.
    */
   takeFirst(name: string): Waiter | undefined {
     const { host } = this
@@ -121,8 +121,8 @@ export class WaitQueues {
   }
 
   /**
-   * Refuses the queued requests for a name that wanted the lease only if it was free, and that were
-   * made before the given time.
+   * Refuses the requests in a name's queue that want the lease only if it is free now.
+   * @param before refuse only the requests that were made before this time
    */
   refuseImpatient(name: string, before = Number.POSITIVE_INFINITY): void {
     if (this.impatient === 0) return
