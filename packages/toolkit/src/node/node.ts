@@ -37,8 +37,8 @@ export interface NodeOptions {
   readonly drainTimeoutMs?: number
   readonly leaseMs?: number | undefined
   /**
-   * True in a test run. The process then looks for no peers, so subscriptions do not keep it alive
-   * until another member has appeared.
+   * True in a test run, in which the process looks for no peers. No other process can then send it
+   * a message, so its subscriptions do not keep it alive until another member has appeared.
    */
   readonly isTest?: boolean | undefined
 }
@@ -47,8 +47,8 @@ export interface LinkOptions extends Pick<LinkNodeOptions, 'hosts' | 'security'>
   readonly port: number | undefined
   readonly advertisePort?: number | undefined
   /**
-   * Set by a caller that has created its own `Memberlist`. With this channel, that instance's
-   * `sendReliable` can send over our links.
+   * The message channel of a `Memberlist` that the caller has created itself, as an agent does. We
+   * attach our links to this channel, so that `Memberlist.sendReliable` can use them.
    */
   readonly messages?: Memberlist['internal']['messages']
 }
@@ -288,9 +288,10 @@ export class ClusterNode {
     const isEnforced = security.verifyIncoming && security.verifyOutgoing
     this.allowsPlaintext = Boolean(security.keyring?.size) && !isEnforced
     this.state.start(name)
-    // The default link port is an offset from the gossip port, which may itself be mapped. Without
-    // `advertisePort`, peers dial the link port that we bind, so start from the public gossip port.
-    // With `advertisePort`, our link port is only local, so start from the local gossip port.
+    // By default, we bind the link port at an offset from the gossip port. Behind a port mapping,
+    // the public and the local gossip port differ. Without `advertisePort`, peers dial the same
+    // port number that we bind, so add the offset to the public gossip port. With `advertisePort`,
+    // peers never see that number, so add the offset to the local gossip port.
     const gossipPort = options.advertisePort === undefined ? port : this.membership.boundPort
     const opening = this.runtime.openLinks({
       name,
@@ -430,9 +431,10 @@ export class ClusterNode {
   }
 
   /**
-   * Warns if shared state is lost because this process has the last copy. There is no warning for a
-   * process on loopback that has never met another member, because it is probably running on a
-   * developer's machine.
+   * Warns if shared state is lost because this process has the last copy. There is no warning if a
+   * developer has stopped the process, for example with Ctrl-C. Nor is there one for a process on
+   * loopback that has never met another member, because it is probably running on a developer's
+   * machine.
    */
   private warnOfLastCopies(): void {
     if (!this.leaving.isDeploy || !this.isStarted) return

@@ -26,9 +26,9 @@ const FETCH = 'hearsay:map-catch-up'
 const FETCH_TIMEOUT_MS = 30_000
 const PATIENCE_MS = 2_000
 /**
- * Once the first member has confirmed our map writes, the others get this much more time. Then we
- * send each of them a notice, a packet that tells it to fetch the writes. We repeat the notice at
- * this interval.
+ * Once the first member has confirmed our map writes, the others get this much more time, unless
+ * they are already known to be slow. Then we send each of them a notice, a packet that tells it to
+ * fetch the writes. We repeat the notice at this interval.
  */
 const NOTICE_MS = 100
 
@@ -36,8 +36,8 @@ const NOTICE_MS = 100
  * Ensures that the next holder of a lease sees the previous holder's writes to maps, without
  * coupling leases and maps to each other. The next holder is not known in advance. So before a
  * lease is released, every member must either confirm the writes or acknowledge a notice. A notice
- * is a packet that obliges the member to fetch the writes before it works under any lease. If a
- * member does neither in time, the lease is released with a warning.
+ * is a packet that obliges the member to fetch the writes before it starts work under a new lease.
+ * If a member does neither in time, the lease is released with a warning.
  */
 export class SharedWrites {
   private readonly node: ClusterNode
@@ -103,8 +103,9 @@ export class SharedWrites {
   async passOn(mark: number): Promise<void> {
     const { capabilities, clock, membership } = this.node
     const receipts = [...(this.barrier?.wait(mark, PATIENCE_MS) ?? [])]
-    // This process may exit before a slow member fetches the writes. So send notices only once some
-    // other member has a copy, from which the slow member can fetch instead.
+    // A notice tells a slow member to fetch our writes, but this process may exit before that
+    // fetch. So send notices only after another member has confirmed the writes. The slow member
+    // can then fetch them from that member.
     const copies = receipts.filter(([name]) => capabilities.has(name, 'writeNotices'))
     const isCopied = anyHolds(
       copies.map(async ([name, receipt]) => (await receipt) && membership.get(name) !== undefined),

@@ -83,8 +83,8 @@ export class Activity {
   }
 
   /**
-   * Schedules the next check for `time`, or earlier if a task that starts now could become overdue
-   * before then.
+   * Schedules the next check for `time`, or earlier if a task that starts now would reach `stuckMs`
+   * or half of `timeoutMs` before then.
    */
   private checkAt(time: number): void {
     const { clock, watcher } = this

@@ -289,10 +289,10 @@ export class CallQueue implements Job {
   }
 
   /**
-   * While the object closes, checks periodically whether a running call is stuck waiting for
-   * another object. If so, that object may be calling this one, so the queued calls from objects
-   * are let through. Running every such call as it arrives could keep a busy object from ever
-   * closing.
+   * Breaks deadlocks while the object closes. Checks periodically whether a running call is stuck
+   * waiting for another object, which may in turn be calling this one. If so, the queued calls from
+   * objects may run. We do not run those calls as they arrive, because a busy object might then
+   * never close.
    */
   private unblockLater(attempt: number): void {
     const { clock, slices } = this.node

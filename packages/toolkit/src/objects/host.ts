@@ -97,8 +97,9 @@ export class ObjectHost implements Feature {
   }
 
   /**
-   * At the start of a shutdown, closes the objects whose type another process can host. The rest
-   * stay open, because the application's servers are still receiving requests for them.
+   * When hearsay begins to shut down on a signal, closes the objects whose type another process can
+   * host. The rest stay open, because the application's servers are still receiving requests for
+   * them.
    */
   vacate(startsAt: number, deadline: number): Promise<unknown> {
     const { node } = this
@@ -122,10 +123,11 @@ export class ObjectHost implements Feature {
     const cutAt = cutTime(this.node.clock.now(), deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
-    // The last process to leave still opens objects, but only for calls that other objects make. If
-    // a method started without `AsyncLocalStorage`, we cannot recognize its calls, so we allow all
-    // calls while it runs. Stop doing that at `cutAt`. Otherwise one hanging method would let us
-    // open objects right up to the deadline, and we would have to drop them.
+    // If no other process can host an object, we still open it for calls that other objects make.
+    // Recognizing those calls needs `AsyncLocalStorage`. While a method that started without it is
+    // running, we assume that every call comes from an object. Stop assuming that at `cutAt`.
+    // Otherwise one hanging method would let us open objects right up to the deadline, and we would
+    // have to drop them.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
     this.withdraw([...this.definitions.keys()], cutAt, deadline)
     return this.untilEmpty(deadline)
@@ -144,8 +146,8 @@ export class ObjectHost implements Feature {
   }
 
   /**
-   * Waits again until all objects are closed, because a call that was in flight may have reopened
-   * one during the handover.
+   * Waits until all objects are closed, and drops those that are still open at the deadline. This
+   * runs again after the handover, because a call that was in flight may have reopened an object.
    */
   async completeWork(deadline: number): Promise<void> {
     const { node, instances } = this

@@ -198,8 +198,8 @@ export class Instance {
   }
 
   /**
-   * The idle timeout, which is 0 in a leaving process. Such a process opens an object only to serve
-   * work that is still finishing, and closes it again right away.
+   * The idle timeout. It is 0 while this process is leaving, so that an object that was opened for
+   * the remaining work closes as soon as that work is done.
    */
   private get idleMs(): number {
     return this.node.phase === 'leaving' ? 0 : this.definition.idleMs

@@ -86,8 +86,8 @@ export class Placement {
   }
 
   /**
-   * Whether calls may be sent to an instance. A call to an unreachable process would fail with
-   * `mayHaveRun`, so it is better to keep the call waiting in this process.
+   * Whether calls may be sent to an instance. If its process is unreachable, calls should wait here
+   * instead. A call that was sent could fail without the caller knowing whether it ran.
    */
   isUsable({ defines }: ObjectId, { member, stage, isOver }: Entry): boolean {
     const { node } = this
@@ -187,8 +187,8 @@ export class Placement {
       }
       const isListed = this.directory.entriesOf(key).some((entry) => entry.member === member)
       // The process has announced that it has the object, so `open` is probably just slow. Ask
-      // again at once. If `open` threw during a pause between our requests, we would miss its
-      // error.
+      // again at once, because an error from `open` reaches us only as the reply to a pending
+      // request.
       if (code === 'ERR_TIMEOUT' && isListed) return true
       result = { outcome: 'unable', problem: `${member} does not answer.` }
     }

@@ -107,9 +107,9 @@ export type CallRequest = readonly [
 ]
 
 /**
- * The return address of a closing concurrent object. Suppose that A's `close` calls B, and B calls
- * A back. The origin travels with each call in that chain. It names a handler at which A stays
- * reachable until its `close` ends.
+ * Tells other objects how to reach a concurrent object while its `close` runs. Suppose that A's
+ * `close` calls B, and B calls A back. Each call in that chain carries A's key, A's process, and a
+ * handler at which A accepts calls until its `close` ends.
  */
 export type Origin = readonly [key: string, member: string, handler: string]
 

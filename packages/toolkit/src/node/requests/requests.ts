@@ -190,7 +190,8 @@ export class Requests {
 
   /**
    * Sends a one-way message to a handler: at most once, and in order with other small messages and
-   * requests to that member. It is dropped if the member cannot be reached within a second.
+   * requests to that member. The message is dropped if no link to the member opens within a second,
+   * or if the link is overloaded.
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE
    */
   send(member: string, handler: string, value: unknown): void {
