@@ -22,7 +22,7 @@ export interface LimiterOptions {
    * With `false`, each process reserves part of a key's remaining limit, and spends that reserve
    * without asking the other processes. Reserves never cause the limit to be exceeded, but
    * `remaining` is an estimate, and a key may be refused with up to a quarter of its limit unused.
-   * Default: true.
+   * More can go unused if processes join, leave or crash during a window. Default: true.
    */
   readonly exact?: boolean | undefined
 }
@@ -56,8 +56,9 @@ export interface LimiterHost {
    */
   countAndReserve(take: Take, limit: number, done: Done): void
   /**
-   * Clears this process's cached refusal, reserve and last known count for a key. The count is kept
-   * while the key's owner has yet to confirm a `set` or `delete`.
+   * Clears this process's cached refusal and reserve for a key. It also clears the last count that
+   * this process saw, unless the key's owner has yet to confirm a `set` or `delete` that was
+   * applied here.
    */
   lift(limiter: string, key: string): void
   /**
@@ -72,8 +73,9 @@ const LONGEST_KEY = 128
 /**
  * A rate limit for each key, counted across all processes. One process, the key's owner, keeps the
  * count. While the owner does not answer, each process continues from the last count that it saw,
- * and allows no more than its own share: the limit divided by the number of processes. Only the
- * first `take` that a process counts that way in a window may cost more than its share.
+ * and allows no more than its own share: the limit divided by the number of processes. As an
+ * exception, the first `take` that a process allows without the owner in a window may cost more
+ * than that share.
  */
 export class Limiter {
   readonly name: string
@@ -133,8 +135,8 @@ export class Limiter {
   }
 
   /**
-   * Gives this key its whole limit back, in every process. It waits up to a second for processes
-   * that do not answer.
+   * Gives this key its whole limit back, in every process. It first resets the count at the process
+   * that owns the key, and then waits up to a second for the other processes to confirm.
    * @throws HearsayError ERR_CONFIG: the key is not a string; ERR_CLOSED
    */
   async reset(key: string): Promise<void> {
@@ -190,7 +192,7 @@ export class Limiter {
     }
     const counted = await this.count(key, operation, cost, limit)
     if (overwrites(take)) {
-      // Blocking or deleting a key ends its window, so every process must discard the part of the
+      // A `set` or `delete` ends the key's window, so every process must discard the part of the
       // limit that it has reserved.
       host.reserves.lift(take.key)
       await host.liftElsewhere(this.name, key)

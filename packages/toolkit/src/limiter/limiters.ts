@@ -35,8 +35,8 @@ export interface LimiterStats {
   readonly allowed: number
   readonly refused: number
   /**
-   * The number of calls that this process counted locally, because the key's owner did not answer
-   * in time.
+   * The number of calls that this process counted locally, because the key's owner gave no usable
+   * answer in time.
    */
   readonly fallbacks: number
   /** The number of keys whose counts this process has handed over to other processes. */
@@ -98,8 +98,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     this.caches = [table.tombstones, this.host.refusals.byKey, this.host.reserves]
     share.track(() => this.host.refusals.byKey.size * KEY_BYTES)
-    // A process may have reset a key and exited before it told us. So mark the cached refusals for
-    // a recheck with their keys' owners.
+    // A departed process may have reset a key without telling us. We could then be refusing that
+    // key wrongly, so mark the cached refusals for a recheck with their keys' owners.
     node.departures.add(() => this.host.refusals.doubt(clock.now()))
     node.requests.handle(LIFT, tuple(text, text), ([name, key]) => this.host.lift(name, key))
   }
@@ -112,9 +112,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
-    // Synchronize the logical clocks now, before the limiter's first call. The key's owner may
-    // already be stalled when that call is made. The other processes must then order their calls
-    // without the owner, by comparing logical times.
+    // Send our logical time to the other processes now, before the limiter's first call. If a key's
+    // owner stalls, the processes order their calls by logical time, so their clocks must already
+    // agree.
     this.counts.logicalClock.next(this.node.clock.now())
     void this.notices.informNewcomers()
     return limiter
@@ -174,9 +174,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   }
 
   /**
-   * Counts an operation, and also reserves part of the key's limit for this process to spend later.
-   * The request is an ordinary operation with a higher cost, so owners of every release can grant
-   * it.
+   * Counts an operation. If another process owns the key, it may also reserve part of the key's
+   * limit for this process to spend later. The request for a reserve is an ordinary operation with
+   * a higher cost, so owners of every release can grant it.
    */
   private countAndReserve(take: Take, limit: number, done: Done): void {
     const { key, cost } = take

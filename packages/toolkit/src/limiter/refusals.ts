@@ -28,7 +28,7 @@ interface Refusal {
  */
 export class Refusals {
   /**
-   * The number of `lift` calls so far, each of which means that some key's count was cleared. If
+   * The number of `lift` calls so far, each of which means that some key was set or deleted. If
    * this number changes while a request is in flight, the owner's refusal may be outdated and is
    * not cached.
    */

@@ -9,8 +9,8 @@ import { type Counted, KEY_BYTES, type Take } from './counts.ts'
  */
 const RESERVED_PART = 1 / 4
 /**
- * A process reserves at most this multiple of the amount that it has used, so that little of the
- * limit is wasted on a rarely used key.
+ * In one request, a process reserves at most this multiple of the amount that it has used. Little
+ * of the limit is then wasted on a rarely used key.
  */
 const GROWTH = 4
 /** The owner's clock may run faster or slower than ours by this fraction. */

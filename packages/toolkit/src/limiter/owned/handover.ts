@@ -34,8 +34,8 @@ export class CountHandover<Copy extends Keyed> {
   private readonly seen: LastSeen
   private readonly legacy: () => Legacy<never, unknown, Copy>
   /**
-   * A hash of the list of key owners. When it changes, `run` checks every local key for a new
-   * owner.
+   * The hash of the list of key owners when the latest handover pass began. If the current hash
+   * differs, `run` checks every local key for a new owner.
    */
   private checkedView: string | undefined
   /**
@@ -109,11 +109,11 @@ export class CountHandover<Copy extends Keyed> {
   }
 
   /**
-   * Call this before sending operations to their keys' owner, because they may overtake the
-   * handover. It saves our counts for those keys in `LastSeen`. If the owner does not answer, we
-   * can then continue from those counts.
-   * @param view identifies the owners at the time when the operations were queued. A change of
-   * owners since then may have moved the counts back into our table.
+   * Call this before sending operations to their keys' owner, which may not have received our
+   * counts for those keys yet. It copies the counts to `LastSeen`, so that we can continue from
+   * them if the owner does not answer.
+   * @param view the hash of the list of owners when the operations were queued. If it has changed,
+   * we may have owned the keys in between, which moves their counts from `LastSeen` to our table.
    */
   overtaken(takes: readonly Keyed[], view: string): void {
     if (!this.isDone || view !== this.peers.view) this.remember(takes, undefined)
@@ -216,8 +216,8 @@ export class CountHandover<Copy extends Keyed> {
 
   /**
    * Sends the entries of one batch of keys to their owners.
-   * @param silent the owners that have failed to answer an earlier batch of this pass. They are
-   * skipped, so that the other owners' keys do not wait for another timeout.
+   * @param silent the owners to which an earlier batch of this pass could not be delivered. They
+   * are skipped, so that the other owners' keys do not wait for another timeout.
    */
   private async sendSlice(keys: readonly string[], silent: Set<string>): Promise<void> {
     const byOwner = new Map<string, Copy[]>()
@@ -232,9 +232,9 @@ export class CountHandover<Copy extends Keyed> {
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
       if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)
       const { moved } = this
-      // Save the counts in `LastSeen` before we forget the entries below. `store` has saved them
-      // too, but those copies may be gone: they move back into our table if we become the owner
-      // again during the request.
+      // Save the counts in `LastSeen` before we forget the entries below. `store` saved them before
+      // its request, but `LastSeen` drops a key's count if we become the key's owner again
+      // meanwhile.
       if (this.peers.remembers(owner)) this.remember(copies, this.peers.instanceOf(owner))
       for (const copy of copies) {
         // Forget an entry only if its owner has acknowledged it and still owns the key, and the

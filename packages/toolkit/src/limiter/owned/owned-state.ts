@@ -29,8 +29,8 @@ export const ANSWER_MS = 50
  */
 const ROUND_TRIPS = 3
 /**
- * How long a leaving process spends telling the owners about the keys that have used up their
- * limits.
+ * A leaving process tells the owners which keys have used up their limits. It waits for their
+ * replies for at most this long, plus the longest round trip.
  */
 const SPREAD_MS = 200
 const UPKEEP_MS = 1_000
@@ -196,8 +196,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards operations to their keys' owners, when the caller disagrees with us about who those
-   * are.
+   * Forwards operations to their keys' owners. It is used when our list of owners differs from the
+   * list by which the operations were routed.
    *
    * A caller that has timed out is an exception. It has counted the operations locally, and will
    * report its count to the new owner. Forwarding them would count them twice, so we count them in
@@ -248,12 +248,14 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
-    // We cannot send the owner our last seen counts until we know its release. Without them, it may
-    // allow a key that has used up its limit. So note the operations on such keys, and decide them
-    // locally below, whatever the owner answers.
+    // A new owner may allow a key that has used up its limit, unless we send it the last count that
+    // we saw. Older releases cannot receive such counts, so we send none while the owner's release
+    // is unknown. In that case, decide the operations on used-up keys locally, whatever the owner
+    // answers.
     const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
-    // If the owner answers late, the waiting operations are announced to the other processes.
-    // Forwarded operations are left out, because the process that made them announces them.
+    // If the owner's answer is late, we announce the waiting operations to the other processes, so
+    // that they can include them in their local counts. Forwarded operations are left out, because
+    // their original caller announces them.
     const announced = () => (isForwarded ? [] : takes.map((take) => kind.asWindowTake(take)))
     const waiting = lateTakes.begin(member, sentAt + timeoutMs / 2, announced)
     let results: (Result | undefined)[] | undefined
@@ -273,9 +275,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
         const accepted = this.accept(sentAt, owner, takes, read)
-        // If the owners have changed, the new owners may need the counts in this answer. Record
-        // that now, because after the `await` it may be too late. The member's next message may be
-        // handled first, and an operation in it must continue from these counts.
+        // If the owners have changed, the new owners may lack the counts in this answer, so mark
+        // our last seen counts for sending again. Do it before the `await` returns: the member's
+        // next message may be handled first, and an operation in it must continue from these
+        // counts.
         if (view !== peers.view) this.recovery.repeat()
         return accepted
       })
@@ -321,8 +324,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     // An owner that is reachable but slow will still receive and count these operations. If the
     // owner is unreachable, the request may be lost, so we must send it our local counts later.
     const willCount = node.canReach(member)
-    // The local fallback continues from the counts in `LastSeen`. If we became a key's owner during
-    // the wait, its count has moved from there into our table, so copy it back.
+    // Counting locally continues from the counts in `LastSeen`. If we became a key's owner during
+    // the wait, its count has moved to our table, so copy it back to `LastSeen`.
     this.handover.remember(takes, undefined)
     const knownTo = willCount ? owner : undefined
     for (const take of takes) seen.unanswered(kind.asWindowTake(take), knownTo)
@@ -340,7 +343,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
 
   /**
    * Fetches the keys' entries from their former owners, and then counts the operations. If the
-   * owners have changed by then, the keys may no longer be ours, and `forwardFor` takes over.
+   * owners change during the fetch, the keys may no longer be ours, so the operations are routed
+   * again with `forwardFor`.
    * @param view the value of `peers.view` when the operations were assigned to this process
    */
   private async fetchAndCount(

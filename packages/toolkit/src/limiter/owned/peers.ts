@@ -123,7 +123,7 @@ export class OwnerPeers {
 
   /**
    * Returns the member's instance id, which distinguishes it from an earlier process with the same
-   * name.
+   * name. Returns the name instead until the member's state has arrived.
    */
   instanceOf(member: string): string {
     return this.node.state.instanceOf(member) ?? member

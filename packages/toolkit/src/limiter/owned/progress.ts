@@ -57,13 +57,14 @@ export class Progress {
   private owners = NOBODY
   private stage: Stage = 'empty'
   /**
-   * A hash of the list of key owners, taken when `stage` was last reported. Once the owners change,
-   * `stage` is out of date.
+   * A hash of the list of key owners, taken when `stage` was last reported. The stage `done` only
+   * holds while the owners still have this hash.
    */
   private stageView = ''
   /**
-   * Incremented when a member departs or stops being an owner while we are asking it whether its
-   * handover has finished. The replies that are in flight may then be outdated.
+   * Incremented when a member departs, or when it or this process stops being an owner, while we
+   * are asking that member whether its handover has finished. The replies that are in flight may
+   * then be outdated.
    */
   private resets = 0
   private cached: readonly string[] | undefined
@@ -100,9 +101,9 @@ export class Progress {
 
   /**
    * Records how far this process has got with its handover. Other processes normally ask for that
-   * with a request, so the member state need not show every stage. But they rely on an announced
-   * `EMPTY` or `MOVING`, so those values are always kept up to date. While an older peer cannot
-   * ask, we announce every stage.
+   * with a request, so the member state need not show every stage. But they believe a member state
+   * that says "no entries" (`EMPTY`) or "entries to send" (`MOVING`), so those values must never be
+   * stale. Every stage is announced while a peer runs an older release that cannot ask.
    */
   report(stage: Stage): void {
     const { capabilities, state } = this.node
@@ -143,9 +144,9 @@ export class Progress {
     const { capabilities, state } = this.node
     const { name, handler } = this.scope
     const progress = state.get(member, name)
-    // A member that announces no progress normally has no entries for our keys. NestJS's throttler
-    // is the exception: its keys are owned by the members that have its request handler. If such a
-    // member announces no progress, it runs an older release, and may hold our entries at any time.
+    // A member that announces no progress normally has no entries for our keys. The exception is a
+    // member that serves NestJS's throttler, as its request handler shows. Its silence means that
+    // it runs an older release, which may hold our entries at any time.
     if (progress === undefined)
       return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY

@@ -32,8 +32,8 @@ export function addressed(instance: string, view: string): string {
 }
 
 /**
- * Parses the header of a count request. Returns the sender's hash of the list of key owners.
- * Returns undefined if the request is meant for another process instance.
+ * Parses the header of a count request. Returns the sender's hash of the list of key owners, or
+ * `FORWARDED`. Returns undefined if the request is meant for another process instance.
  */
 export function viewFor(instance: string, head: string): string | undefined {
   const space = head.indexOf(' ')
