@@ -284,8 +284,8 @@ export class ObjectRouter implements Feature {
     const { object } = route
     const { waiting, attempts, changed } = search
     this.searches++
-    // The previous call may just have failed although the directory still lists its instance.
-    // Pause, so that we do not retry that instance in the same turn of the event loop.
+    // Pause, so that we do not retry an instance in the same turn of the event loop. A call to it
+    // may just have failed, although the directory still lists it.
     if (route.entry !== undefined) await changed.wait(pauseMs(0))
     let entry: Entry | undefined
     for (let polls = 0; waiting.size > 0; ) {
@@ -358,8 +358,8 @@ export class ObjectRouter implements Feature {
   }
 
   /**
-   * A leaving process that has opened objects asks the members whether they are done with it. This
-   * answers once we know that it is leaving, and none of our calls to it is in flight.
+   * Answers a leaving process, which waits briefly for our calls to its objects before it stops. We
+   * reply once we know that it is leaving, and none of our calls to it is in flight.
    */
   private async untilDoneWith(asking: Asking): Promise<void> {
     const { view, clock } = this.node

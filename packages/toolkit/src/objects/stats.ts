@@ -5,8 +5,8 @@ export interface ObjectStats {
   readonly open: number
   readonly opened: number
   /**
-   * The number of objects that ended without `close`, because they lost their lease or were
-   * abandoned.
+   * The number of objects that were dropped because they lost their lease, or because their work
+   * ran longer than `stuckMs`.
    */
   readonly lost: number
   /**

@@ -58,8 +58,9 @@ export class Task {
   }
 
   /**
-   * Returns the target of the task's oldest unanswered call, unless that call is too recent to
-   * explain why the task is slow.
+   * Returns the object that probably makes this task slow: the target of its oldest unanswered
+   * call. Returns undefined unless that call has been pending for at least half of the task's
+   * running time.
    */
   calledObject(now: number): ObjectId | undefined {
     const [call, object] = this.unanswered?.entries().next().value ?? []
@@ -90,8 +91,9 @@ export class Tasks {
    */
   isTracking = false
   /**
-   * Without `AsyncLocalStorage`, we cannot tell which calls a task makes. While such a task runs,
-   * we guess that every call comes from an object. The guessing stops at this time.
+   * The time at which `isNested` stops guessing. We cannot recognize all calls of a task that runs
+   * without `AsyncLocalStorage`. While such a task runs, `isNested` guesses that every call comes
+   * from an object.
    */
   guessUntil = Number.POSITIVE_INFINITY
   private readonly clock: Clock

@@ -9,8 +9,9 @@ import type { ClusterNode } from '../node/node.ts'
 import type { ObjectId } from './placement.ts'
 
 /**
- * A `Wait` is stored in the member state under this prefix plus the slow object's key. The prefix
- * is part of the wire format.
+ * When a slow object is waiting for another object, its process publishes a `Wait` in its member
+ * state. The entry's id is this prefix plus the slow object's key. The prefix is part of the wire
+ * format.
  */
 export const WAITS = 'object-waits:'
 const LONGEST_CHAIN = 5

@@ -12,8 +12,8 @@ interface Tracked<Meta> {
   /** The metadata of each `track` call, keyed by its process and call id. */
   readonly metas: Map<string, Meta>
   /**
-   * The most recent metadata. `list` shows it during the grace period, when no `track` call is
-   * left.
+   * The metadata of the key's last `track` call to end. `list` shows it during the grace period,
+   * and ignores it while the key is tracked.
    */
   last: Meta
 }

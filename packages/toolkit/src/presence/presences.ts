@@ -120,9 +120,9 @@ export class Presences implements Feature {
   private hasRoom(name: string, weight: number): boolean {
     const { bytes = 0 } = this.byName.get(name) ?? this.unopened.get(name) ?? {}
     const share = this.node.memory.shares.members
-    // `admit` stops a presence from growing once it is as large as the free memory. That alone
-    // would let many small presences use up nearly all memory. So pretend that each presence uses
-    // at least a quarter of the memory that member state takes now.
+    // Keep many small presences from using up nearly all memory. `admit` refuses a presence only
+    // once it is as large as the free memory. So count each presence as at least a quarter of the
+    // memory that all member state uses now.
     return share.admit(0, weight * Math.max(bytes, share.bytes / 4))
   }
 

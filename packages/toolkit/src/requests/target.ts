@@ -36,8 +36,9 @@ export function nameOf(to: Target | undefined): string | undefined {
 }
 
 /**
- * Whether a request should wait for joining to finish. An agent's node is never started, so it
- * would never finish joining. A process without peers has nothing to wait for.
+ * Whether a request should wait for this process to finish joining. A node that was never started,
+ * such as the agent's, stays in the `joining` phase forever. A process without peers has nothing to
+ * wait for.
  */
 function isJoining({ isStarted, phase, membership }: ClusterNode): boolean {
   return isStarted && phase === 'joining' && membership.peers.length > 0
@@ -59,8 +60,8 @@ function pickOwner(node: ClusterNode, key: string, handler: string): string | un
 function pickAny(node: ClusterNode, handler: string): string | undefined {
   const all = node.view.candidates(handler)
   const reachable = all.filter((name) => node.canReach(name))
-  // If no candidate is reachable, use our own handler if we have one. This process may be missing
-  // from the candidates only because it is joining or leaving.
+  // If no candidate is reachable, use our own handler if we have one. The candidates can omit this
+  // process although it has the handler, for example while it is joining or leaving.
   if (reachable.length === 0 && node.state.get(node.self.name, HANDLES + handler) !== undefined) {
     return node.self.name
   }

@@ -126,8 +126,9 @@ export function watchDenoExit(exiting: () => void): void {
     if (isUnhandled && isUncaughtError(event)) exiting()
     return isUnhandled
   }
-  // When the program runs out of work, Deno sends `unload` through `dispatchEvent`. It also emits
-  // `exit` on `process` in that case, so we need not call `exiting`.
+  // `Deno.exit()` fires `unload` without calling our `dispatchEvent`. An `unload` that does pass
+  // through it means that the program has run out of work. We ignore that case, because Deno then
+  // also emits `exit` on `process`.
   scope.addEventListener('unload', () => {
     if (!isDispatching) exiting()
   })

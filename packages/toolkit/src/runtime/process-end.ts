@@ -82,9 +82,10 @@ let ending: Ending | undefined
  * Makes sure that the peers are notified whenever the process exits in a way that still lets it run
  * code. That includes `process.exit` and running out of work.
  *
- * On a signal, the node hands over its work and state. If the application does not listen for the
- * signal, we then exit the process. This matches Node's default behaviour, except that Node ignores
- * the signal as PID 1 in a container.
+ * Signals are watched if `handlesSignals` is true, or once the application calls
+ * `shutDownOnSignal`. On a signal, the node hands over its work and state. If the application does
+ * not listen for the signal, we then exit the process. This matches Node's default behaviour,
+ * except that Node ignores the signal as PID 1 in a container.
  * @returns a function that stops watching
  */
 export function watchProcessEnd(
@@ -156,10 +157,10 @@ function sayGoodbye(): void {
 }
 
 /**
- * Wraps `process.exit` once the exit has begun, so that the goodbye is always sent. Our goodbye
- * runs after the application's `exit` listeners, which may publish. But if one of them calls
- * `process.exit`, Node skips the remaining listeners, and the peers would see a `fail` instead of a
- * `leave`.
+ * Wraps `process.exit` once the exit has begun, so that the goodbye is always sent. The `exit`
+ * listeners that were added before ours run first, so they can still publish. But if one of them
+ * calls `process.exit`, Node skips the remaining listeners, and the peers would see a `fail`
+ * instead of a `leave`.
  */
 function guardGoodbye(): void {
   const exit = process.exit.bind(process)

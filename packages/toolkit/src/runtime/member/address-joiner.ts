@@ -23,7 +23,8 @@ const FALLBACK_TIMEOUT_MS = 2_000
  * different address than the member advertises. Without this memory, we would join it again after
  * every lookup. A process without peers ignores the memory.
  *
- * This is also the pause between two scans of a host's fallback ports.
+ * A process with peers also waits this long between two scans of a host's fallback ports (see
+ * `EAGER_MS` for the exception).
  */
 const REJOIN_MS = 30_000
 /**
@@ -98,8 +99,8 @@ export class AddressJoiner {
     const isSeed = ({ resolved }: JoinOutcome): boolean =>
       !(this.hasRegistry && resolved !== undefined && this.isHere(resolved.host))
     list.internal.addSeeds(targets.filter(isSeed), LISTED_MS)
-    // Normally we skip known members, but not in the first call. They may have joined us, and we
-    // only detect a name conflict when we join them.
+    // In the first call, join even the members that we already know. We may know them only because
+    // they contacted us, and only a join that we start detects a name conflict.
     const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
     this.isFirstRound = false
     const known = new Set(others.map(({ host, port }) => endpointText(host, port)))

@@ -74,8 +74,8 @@ export class MemberHost {
   private list: Memberlist | undefined
   private joiner: AddressJoiner | undefined
   /**
-   * The timers that give failed members time to come back, by member name. They run when a failure
-   * report may be a false alarm.
+   * One timer for each member whose reported failure may be a false alarm, by member name. If the
+   * member does not come back in time, we report `stays-failed`.
    */
   private readonly countdowns = new Map<string, CancelTimer>()
   private linkPort = 0
@@ -288,8 +288,9 @@ async function openList(environment: HostEnvironment, request: OpenRequest): Pro
         meta,
       })
       if (port === undefined && otherThan.includes(list.bound.port)) {
-        // We got a port that we must avoid (see `otherThan`). Keep it bound while we try again, so
-        // that the next attempt gets a different port.
+        // This port belonged to a crashed process of another cluster, whose peers still try to
+        // reach it. Keep it bound while we try again, so that the next attempt gets a different
+        // port.
         return await openList(environment, request).finally(() => list.shutdown())
       }
       for (const key of more) list.keyring?.add(key)

@@ -23,8 +23,8 @@ export const HEARTBEAT_MS = 500
  */
 export const StoreUse = {
   /**
-   * The member gossips no store. Either it has no links, or it runs a release before 0.5, which
-   * announces its store only in its member state.
+   * The member's gossip does not say which lease store it uses. Either the member has no links, or
+   * it runs a release before 0.5, which announces its store only in its member state.
    */
   unknown: 0,
   /**
@@ -35,9 +35,9 @@ export const StoreUse = {
   harmless: 1,
   peers: 2,
   /**
-   * The member uses its peers as the lease store, and has held a copy of some claims. It may be the
-   * only process that still has them, so other processes must wait for it, or those claims could be
-   * won again.
+   * The member uses its peers as the lease store, and has stored some claims. It may have their
+   * only copy. Other processes must wait for it before they grant claims, or the same claim could
+   * be granted twice.
    */
   peersWithClaims: 3,
   /**
@@ -121,8 +121,8 @@ export interface PlainMember {
   /** The lease store that the member relies on. See `StoreUse`. */
   readonly storeUse: number
   /**
-   * Shows whether two members use the same lease store in a coordinator. It is a hash of the
-   * store's id.
+   * A hash of the id of the lease store that the member uses in its coordinator. Two members with
+   * different hashes use different stores.
    */
   readonly storeTag: number | undefined
 }
@@ -231,8 +231,9 @@ export type FromMember =
   /** A process of another application has contacted us from `host`. */
   | { readonly type: 'other-app'; readonly host: string | undefined }
   /**
-   * The process `from` is releasing a lease, and we have not confirmed its map writes yet. We might
-   * be the next holder, so we must fetch those writes before we work under any lease.
+   * The process `from` is releasing a lease, and does not know whether we have received its map
+   * writes. We might be the next holder, so we must fetch those writes before we work under any
+   * lease.
    */
   | { readonly type: 'notice'; readonly from: string }
   /** A peer has acknowledged our notice, which asked it to fetch our map writes. */

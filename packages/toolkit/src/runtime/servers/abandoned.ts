@@ -8,9 +8,9 @@ interface Handler {
 }
 
 /**
- * If a client disconnects during an upload or a streamed response, its handler often stops without
- * ending the response. So a shutdown waits for such a handler at most this long after the
- * disconnect.
+ * If a client disconnects during an HTTP/1 upload or during a streamed response, its handler often
+ * stops without ending the response. So a shutdown waits for such a handler at most this long after
+ * the disconnect.
  */
 const STREAMING_MS = 5_000
 const MAX_HANDLERS = 1_000

@@ -9,8 +9,8 @@ interface Exchange {
   readonly url: string | undefined
   readonly headers: IncomingHttpHeaders
   /**
-   * Returns the response's headers, including its content type, or undefined until the response has
-   * begun.
+   * Returns a value in which `namesEventStream` can find the response's content type, or undefined
+   * until the response has begun.
    */
   readonly head: () => unknown
 }
@@ -215,8 +215,8 @@ function isSubscription(exchange: Exchange): boolean {
 }
 
 /**
- * Whether the request is a Socket.IO long poll, which the server holds for up to 25 s until it has
- * data to send.
+ * Whether the request is a Socket.IO long poll. The server holds such a request until it has data
+ * to send, by default for up to 25 s.
  */
 function isLongPoll({ method, url, head }: Exchange): boolean {
   return method === 'GET' && head() === undefined && isPolling(url)
