@@ -10,8 +10,8 @@ export interface DiscoveryContext {
   /** Aborts when the answer is no longer needed. */
   readonly signal: AbortSignal
   /**
-   * @internal Reports addresses at which a process is possible but unlikely. They are tried with a
-   * short timeout, and a missing reply is not treated as a problem.
+   * @internal Reports addresses where a process might be listening, but probably is not. They are
+   * tried with a short timeout, and a missing reply is not treated as a problem.
    */
   readonly suggest?: ((addresses: readonly string[]) => void) | undefined
 }

@@ -65,9 +65,10 @@ export interface StoreRegistry {
   read(signal: AbortSignal): Promise<StoreRecord>
   setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void>
   /**
-   * @internal Returns when an address's entry in the process list expires, or 0 if it has none. A
-   * process of version 0.3 keeps renewing its entry. If we see those renewals, that process uses
-   * our store and not a copy.
+   * @internal Returns when an address's entry in the process list expires, or 0 if it has none.
+   * This shows whether a process of version 0.3 uses the same database as we do. Such a process
+   * keeps renewing its entry, and we would not see those renewals in a restored copy of the
+   * database.
    */
   listedUntil?: ((address: string, signal: AbortSignal) => Promise<number>) | undefined
   /**

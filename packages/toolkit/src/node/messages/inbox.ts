@@ -83,8 +83,8 @@ interface Entry {
 /**
  * Delivers incoming messages to listeners. Listeners are called immediately until they have used up
  * this turn's time slice. The remaining messages wait in one queue for all topics and publishers,
- * in order of arrival. They wait here instead of in the socket, so requests and timers never wait
- * behind a slow listener.
+ * in order of arrival. They wait here instead of in the socket, so that requests and timers do not
+ * have to wait for the whole backlog.
  */
 export class Inbox implements Job {
   isScheduled = false

@@ -27,9 +27,9 @@ const STAGGER_MS = 1_000
  */
 const SEALED_MS = 2_000
 /**
- * A process that wants a new epoch gives way to a proposer that is ahead of it in `candidates`. It
- * stops giving way once it has wanted the epoch for this long. This does not apply to the leader,
- * or to a process that has already made its proposal.
+ * If two processes want to propose a new epoch, the one that comes later in `candidates` waits for
+ * the other. It stops waiting once it has wanted the epoch for this long. The current leader does
+ * not wait for another proposer, and neither does a process that has already made its proposal.
  */
 const GIVE_WAY_MS = 15_000
 const OUTRANKED_MS = 300
