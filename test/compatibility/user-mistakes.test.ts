@@ -356,7 +356,7 @@ describe('options given as getters and methods of a class take effect', () => {
     expect(structuredClone({ settings, advertise })).toEqual(fields)
   })
 
-  it("in the options of a database's driver", () => {
+  it('when they are passed on to a database driver', () => {
     const fields = { host: 'db', database: 'shop', ssl: { ca: 'a' } }
     expect(pgOptions(instanceWith(fields))).toEqual(fields)
     expect(mysqlOptions(instanceWith(fields))()).toEqual(fields)

@@ -20,7 +20,7 @@ describe.each([
     return deployed
   }
 
-  it('give a claim one winner when all of them claim it at once', async () => {
+  it('get exactly one winner when they all claim the same key at once', async () => {
     const { all } = await slow()
     const keys = ['a', 'b', 'c']
     for (const key of keys) expect(await winners(all, key, { ttlMs: 5_000 })).toBe(1)
