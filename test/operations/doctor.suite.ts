@@ -421,7 +421,7 @@ it.concurrent.for(selected(harmless))(
     const agent = await row.arrange(new Site(await createNetwork()))
     const isSilent = async () => {
       expect(await findingsOf(agent)).toEqual([])
-      const calm = expect.stringMatching(/are alive\.$|nothing is wrong\.$/)
+      const calm = expect.stringMatching(/are heard\.$|nothing is wrong\.$/)
       expect(await hearsay(agent, 'doctor')).toEqual({ exitCode: 0, lines: [calm] })
     }
     // A starting agent gets a notice until it is ready.
