@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { FakeAgent } from '../test/fake-agent.ts'
-import { type Agent, Cluster } from './agent.ts'
+import { Agent, Cluster } from './agent.ts'
 import { Pages, row, violations, visit } from './pages.ts'
 
 const pages = new Pages()
@@ -116,7 +116,13 @@ describe('the Keys view', () => {
 })
 
 describe('the Keys view of an agent without a store', () => {
-  it('says that there is no key/value store', async () => {
+  it('says that there is no key/value store if the agent runs with --kv none', async () => {
+    const agent = cluster.add(await Agent.start('no-store', '--kv', 'none'))
+    const page = await pages.open(`${agent.url}/#/keys`)
+    await page.getByText('This agent has no key/value store.', { exact: true }).waitFor()
+  })
+
+  it('says that there is no key/value store if the routes are missing', async () => {
     await using agent = await FakeAgent.start(1)
     agent.answers['kv'] = undefined
     const page = await pages.open(`${agent.url}/#/keys`)

@@ -118,7 +118,8 @@ function List() {
   )
 }
 
-/** Whether an error means that the agent lacks the key/value routes. */
+/** Whether an error means that the agent has no store, or that the key/value routes are missing. */
 function isWithoutStore(problem: unknown): boolean {
-  return problem instanceof ApiProblem && (problem.status === 404 || problem.status === 405)
+  if (!(problem instanceof ApiProblem)) return false
+  return problem.code === 'ERR_NO_STORE' || problem.status === 404 || problem.status === 405
 }
