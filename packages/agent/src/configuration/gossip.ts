@@ -5,7 +5,7 @@ import { encodeTags, serfSettings } from '@hearsay/serf'
 import { usageFailure } from '../failure.ts'
 import type { agentFlags } from './agent-flags.ts'
 import type { Values } from './flag.ts'
-import type { Resolved } from './resolve.ts'
+import type { Origin, Resolved } from './resolve.ts'
 import { effectiveSettings } from './settings.ts'
 import { tagsFromMetadata } from './tags.ts'
 
@@ -26,17 +26,30 @@ export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv
   readonly speaksSerf: boolean
 }
 
+/** The protocol settings that one flag gives, and where that flag was set. */
+export interface Override {
+  readonly given: Partial<Settings>
+  readonly origin: Origin
+}
+
+/** Lists the settings that override the profile. A later entry wins over an earlier one. */
+export function overridesOf({ values, origins }: ResolvedFlags): Override[] {
+  return [
+    { given: values.serf ? serfSettings : {}, origin: origins.serf },
+    { given: values.transport === 'tcp' ? dskitSettings : {}, origin: origins.transport },
+    { given: values.set, origin: origins.set },
+  ]
+}
+
 /**
  * Derives the gossip settings from the flags, and rejects flags that conflict.
  * @throws CommandFailure with exit code 2
  */
 export function gossipConfiguration(resolved: ResolvedFlags): GossipConfiguration {
   const { values, origins } = resolved
-  const preset = {
-    ...(values.serf && serfSettings),
-    ...(values.transport === 'tcp' && dskitSettings),
-  }
-  const settings = effectiveSettings(values.profile, { ...preset, ...values.set })
+  const overrides: Partial<Settings> = {}
+  for (const { given } of overridesOf(resolved)) Object.assign(overrides, given)
+  const settings = effectiveSettings(values.profile, overrides)
   if (values.serf && values.kv === 'go-example') {
     throw usageFailure('--serf and --kv go-example both need the gossip messages; use one of them.')
   }

@@ -3,8 +3,9 @@ import type { Settings } from '@hearsay/memberlist'
 import { addressText, type GivenAddress } from '../configuration/address.ts'
 import type { Flag, Flags } from '../configuration/flag.ts'
 import { flagName } from '../configuration/flag.ts'
+import type { Override } from '../configuration/gossip.ts'
 import { keyId } from '../configuration/key.ts'
-import type { Origin, Resolved } from '../configuration/resolve.ts'
+import type { Resolved } from '../configuration/resolve.ts'
 import { type profiles, settingNames } from '../configuration/settings.ts'
 import { printable } from '../output/printable.ts'
 import type { ConfigJson } from './schemas.ts'
@@ -27,19 +28,16 @@ export function reportValues<F extends Flags>(flags: F, resolved: Resolved<F>): 
     })
 }
 
-/**
- * Lists every protocol setting with its source. A setting that `--set` does not give is attributed
- * to the profile, even if `--serf` or `--transport tcp` has changed it.
- */
+/** Lists every protocol setting with its source: the flag that overrides it, or the profile. */
 export function reportSettings(
   profile: keyof typeof profiles,
   settings: Settings,
-  given: Partial<Settings>,
-  origin: Origin,
+  overrides: readonly Override[],
 ): ReportedValue[] {
   return settingNames().map((name) => {
     const value = settings[name]
-    if (name in given) return { name, value, ...origin }
+    const override = overrides.findLast(({ given }) => name in given)
+    if (override !== undefined) return { name, value, ...override.origin }
     return { name, value, source: 'profile', label: `profile ${profile}` }
   })
 }

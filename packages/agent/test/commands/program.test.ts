@@ -161,6 +161,15 @@ describe('hearsay agent --check', () => {
     expect(stdout).toMatch(/probeIntervalMs +1000 +profile lan/)
   })
 
+  test.each([
+    [['--serf'], 'delegateProtocolMax', 5, '--serf'],
+    [['--transport', 'tcp'], 'probeIntervalMs', 5_000, '--transport'],
+    [['--transport', 'tcp', '--set', 'probeIntervalMs=6000'], 'probeIntervalMs', 6_000, '--set'],
+  ])('with %j names the flag that sets %s', async (flags, name, value, label) => {
+    const { stdout } = await run(['agent', '--check', ...flags])
+    expect(JSON.parse(stdout).settings).toContainEqual({ name, value, source: 'flag', label })
+  })
+
   test('rejects a configuration that a starting agent would reject', async () => {
     expect((await run(['agent', '--check', '--bind', '0.0.0.0'])).failure?.message).toContain(
       '--bind',

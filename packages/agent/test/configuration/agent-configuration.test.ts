@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
+import { overridesOf } from '../../src/configuration/gossip.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
 import { effectiveSettings } from '../../src/configuration/settings.ts'
 import { reportSettings, reportValues } from '../../src/contract/configuration-report.ts'
@@ -152,12 +153,7 @@ describe('The effective configuration', () => {
 
   test('lists every gossip setting, and says whether it comes from --set or from the profile', () => {
     const { profile, set } = resolved.values
-    const settings = reportSettings(
-      profile,
-      effectiveSettings(profile, set),
-      set,
-      resolved.origins.set,
-    )
+    const settings = reportSettings(profile, effectiveSettings(profile, set), overridesOf(resolved))
     expect(settings).toContainEqual({
       name: 'gossipNodes',
       value: 5,

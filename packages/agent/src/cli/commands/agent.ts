@@ -1,6 +1,7 @@
 import { agentConfiguration } from '../../configuration/agent-configuration.ts'
 import { agentFlags } from '../../configuration/agent-flags.ts'
 import { toggle } from '../../configuration/flag.ts'
+import { overridesOf } from '../../configuration/gossip.ts'
 import { placeholderProblem } from '../../configuration/placeholder.ts'
 import {
   type ReportedValue,
@@ -37,10 +38,9 @@ export const agent = command({
     const problem = placeholderProblem(configuration)
     if (problem !== undefined && values.check) throw usageFailure(problem)
     const notes = problem === undefined ? resolved.notes : [...resolved.notes, problem]
-    const { profile, set } = values
     const report = {
       values: reportValues(flags, resolved),
-      settings: reportSettings(profile, configuration.settings, set, resolved.origins.set),
+      settings: reportSettings(values.profile, configuration.settings, overridesOf(resolved)),
     }
     if (!values.check) {
       // The daemon is imported only when it is needed, so that the other commands start faster.
