@@ -418,7 +418,7 @@ export class SimulatedMember implements Effects {
   jump(byMs: number): void {
     const pending = this.world.takeTimersOf(this)
     this.clockOffsetMs += byMs
-    this.isPaused = true
+    if (!this.isPaused) this.pause()
     const late = pending.filter(({ dueAt }) => dueAt <= this.now)
     late.sort((one, other) => one.dueAt - other.dueAt)
     for (const event of late) this.backlog.timers.push(event)

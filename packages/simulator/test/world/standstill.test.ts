@@ -48,3 +48,25 @@ describe('A member whose traffic is blocked', () => {
     expect(after.some(({ type }) => type === 'sent')).toBe(true)
   })
 })
+
+describe('A member whose monotonic clock jumps', () => {
+  it.each(['process', 'traffic'] as const)(
+    'notices the stall, even if its %s was paused earlier',
+    (stops) => {
+      const scenario = smallScenario(
+        [
+          { at: 1_000, do: 'pause', who: [0], forMs: 10, stops },
+          { at: 2_000, do: 'clock-jump', who: [0], byMs: 5_000, monotonic: true },
+        ],
+        { safetyMs: 2_500, livenessMs: 0 },
+      )
+      const stalls: number[] = []
+      simulate(scenario, 4, {
+        observe: (event) => {
+          if (event.type === 'told' && event.event === 'pause') stalls.push(event.at)
+        },
+      })
+      expect(stalls).toEqual([2_000])
+    },
+  )
+})
