@@ -152,10 +152,12 @@ export class TimelineRecorder {
     if (this.faults.length >= MAX_FAULTS) return
     const isAbout = this.subject !== undefined && members.includes(this.subject)
     this.faults.push([rounded(at), text, isAbout ? 1 : 0])
-    // A crashed member has no view of the cluster, so its own row in the timeline becomes
-    // `unknown`.
-    const isRunning = !/crash/.test(text)
-    if (isAbout && !isRunning) this.beliefs.push([this.subject ?? 0, rounded(at), 0])
+    // A member that is down has no view of the cluster, so its own row in the timeline is `unknown`
+    // until it starts again.
+    const isDown = /crash|are killed|are stopped/.test(text)
+    if (isAbout && (isDown || text.includes('starts again'))) {
+      this.beliefs.push([this.subject ?? 0, rounded(at), isDown ? 0 : 1])
+    }
   }
 
   private sent({ at, id, from, to, bytes }: Extract<RunEvent, { type: 'sent' }>): void {
