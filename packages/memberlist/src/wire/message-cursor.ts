@@ -84,7 +84,12 @@ export class MessageCursor {
       layers++
       if (this.type === COMPOUND) return this.openCompound(layers)
       const content = expand(this.bytes, this.start, this.end, this.allowance)
-      if (typeof content === 'string') return this.refuse(content)
+      if (typeof content === 'string') {
+        // A failed decompression may have produced up to the whole allowance. Charging half keeps
+        // the packet's total work below twice the limit, and leaves room for its valid messages.
+        this.allowance >>>= 1
+        return this.refuse(content)
+      }
       this.allowance -= content.length
       this.bytes = content
       this.start = 0

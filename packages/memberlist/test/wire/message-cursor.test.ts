@@ -1,6 +1,7 @@
-import { describe, expect, it } from 'vitest'
-import { compress } from '../../src/wire/compress.ts'
+import { describe, expect, it, vi } from 'vitest'
+import { compress, compressMessage } from '../../src/wire/compress.ts'
 import { lzwCompress } from '../../src/wire/lzw.ts'
+import { LzwDecoder } from '../../src/wire/lzw-decoder.ts'
 import { MAX_NESTED_LAYERS, MessageCursor } from '../../src/wire/message-cursor.ts'
 import { PACKET_DECOMPRESSED_BYTES } from '../../src/wire/packet-compression.ts'
 import { concat } from './any-msgpack.ts'
@@ -89,6 +90,25 @@ describe('MessageCursor', () => {
     expect(
       walk(compound(half, half, compress(user(1)), user(2))).map((each) => each.slice(0, 9)),
     ).toEqual(['8:0808080', '8:0808080', 'too-large', '8:02'])
+  })
+
+  it.each([
+    ['too large', PACKET_DECOMPRESSED_BYTES + 4_096],
+    ['corrupt at their end', PACKET_DECOMPRESSED_BYTES / 4],
+  ])('limits the work for parts that are %s, and yields the good parts', (_what, length) => {
+    const bad = compressMessage(lzwCompress(new Uint8Array(length)).subarray(0, -2))
+    const { decode } = LzwDecoder.prototype
+    let outputBytes = 0
+    const spy = vi.spyOn(LzwDecoder.prototype, 'decode').mockImplementation(function (...given) {
+      const offset = decode.apply(this, given)
+      outputBytes += this.length
+      return offset
+    })
+    const seen = walk(compound(bad, compress(user(1)), ...new Array(20).fill(bad), user(2)))
+    spy.mockRestore()
+    expect([seen.length, seen[1], seen.at(-1)]).toEqual([23, '8:01', '8:02'])
+    expect(outputBytes).toBeGreaterThan(PACKET_DECOMPRESSED_BYTES / 8)
+    expect(outputBytes).toBeLessThanOrEqual(2 * PACKET_DECOMPRESSED_BYTES)
   })
 
   it('rejects a `compress` message that is corrupt, is empty or has the wrong algorithm', () => {
