@@ -300,6 +300,14 @@ describe('a client without the gossip key', () => {
     for (const socket of silent) socket.destroy()
   })
 
+  it('cannot exceed the connection limit by opening many connections in one turn of the event loop', async () => {
+    const { port } = await side([one], { limits: { unproven: 2 } })
+    const sockets = Array.from({ length: 5 }, () => new Socket())
+    for (const socket of sockets) port.server.emit('connection', socket)
+    expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true, true, true, false, false])
+    expect(port.counters.crowdedOut).toBe(3)
+  })
+
   it('gets no link by presenting a certificate that this machine trusts', async () => {
     const path = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
     const { stdout } = await promisify(execFile)(

@@ -221,6 +221,8 @@ export class LinkPort implements LinkSockets {
     if (others.size <= most) return
     for (const oldest of others) {
       this.counters.crowdedOut++
+      // The `close` event comes later, and more sockets may be added before then.
+      others.delete(oldest)
       oldest.destroy()
       return
     }
