@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { Coordinator, LeaseRequest } from '../../src/index.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
-import { codesOf, deploy, Runs, untilAborted, winners } from './support.ts'
+import { codesOf, deploy, forever, Runs, untilAborted, winners } from './support.ts'
 
 /** An engine in memory, which counts its queries. */
 function engineIn(world: Deployment) {
@@ -108,6 +108,23 @@ it('a process retries a lock release after a short coordinator outage, and repor
   await world.advance(6_000)
   expect(codesOf(one)).toContain('coordinator-unavailable')
 })
+
+it.each([
+  { outage: 'continues', isAway: true, cause: 'The engine is away.' },
+  { outage: 'has ended', isAway: false, cause: 'Another call holds it.' },
+])(
+  "a lock's timeout names the current cause if a coordinator outage during the wait $outage",
+  async ({ isAway, cause }) => {
+    const { world } = await deploy(0)
+    const { coordinator, state } = engineIn(world)
+    const [holder, waiter] = [await world.join({ coordinator }), await world.join({ coordinator })]
+    await new Promise((got) => void holder.cluster.lock('job', () => [got(0), forever()][1]))
+    state.isAway = true
+    world.after(500, () => (state.isAway = isAway))
+    const waiting = waiter.cluster.lock('job', () => 'ran', { timeoutMs: 4_000 })
+    await expect(world.during(waiting)).rejects.toThrow(cause)
+  },
+)
 
 it("health() includes a warning that comes from the coordinator's peer discovery", async () => {
   const { world } = await deploy(1)

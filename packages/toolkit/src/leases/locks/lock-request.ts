@@ -18,8 +18,8 @@ export class LockRequest {
   readonly place: number
   isCancelled = false
   /**
-   * Why an attempt to get the lock failed, for the timeout's error message. A lock that is merely
-   * taken does not count as a failure. With a coordinator, later polls never clear this field.
+   * Why the last attempt to get the lock failed, for the timeout's error message. A lock that is
+   * merely taken does not count as a failure.
    */
   problem: string | undefined
   /** Interrupts the request's current wait, so that it notices a cancellation. */

@@ -135,8 +135,8 @@ export class PolledLocks implements LockOrder {
       }
       const wasBehind = isBehind()
       const decision = await turn.during(this.polls.add(leaseName))
+      request.problem = typeof decision === 'string' ? decision : undefined
       if (typeof decision === 'string') {
-        request.problem = decision
         // If the store keeps failing, or this process has yet to copy the shared maps, this process
         // cannot use its turn. It withdraws from the queue for now, so that it does not delay the
         // waiters behind it.
