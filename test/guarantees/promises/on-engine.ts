@@ -48,8 +48,11 @@ export function keepsPromises(engine: () => Coordinator) {
           const given = { ...options, ...local, app, coordinator, join, logger: false }
           // `joinCluster` would give this process only one member.
           all.push(await startOnNodejs(given, () => undefined))
+          // With a coordinator, a start can resolve before the process has joined. The next process
+          // could then overtake it, and count as the older one.
+          const joined = { members: all.length, timeoutMs: 60_000 }
+          await Promise.all(all.map((each) => each.ready(joined)))
         }
-        await Promise.all(all.map((each) => each.ready({ members: all.length, timeoutMs: 60_000 })))
         return all.slice(-count)
       }
       const cutOff = (cluster: Cluster) => {

@@ -1,7 +1,10 @@
 // What the guides promise of claims, singletons, locks and objects. Every store has to keep all of it:
 // the peers, the test coordinator and each real engine. Time limits are checked in virtual time only.
 import { expect } from 'vitest'
+import { internalsOf } from '../../../packages/toolkit/src/adapters/support/internals.ts'
 import type { Cluster, JoinClusterOptions, Lease } from '../../../packages/toolkit/src/index.ts'
+import { Leasing } from '../../../packages/toolkit/src/leases/leasing.ts'
+import { SINGLETON } from '../../../packages/toolkit/src/leases/singletons/singleton.ts'
 
 /** One application on one store. */
 export interface Setting {
@@ -59,6 +62,22 @@ export function singletonOn(all: Cluster[]) {
     }),
   )
   return { runs, running, seen, stops }
+}
+
+/**
+ * Processes that register a singleton at the same moment all ask the store for it. A request that
+ * is still on its way when the winner leaves may be granted, whichever process sent it. So wait
+ * until all have their answers, and know each other's roles.
+ */
+function untilElectionIsOver(setting: Setting, all: Cluster[]) {
+  const nodes = all.map((cluster) => internalsOf(cluster).node)
+  return until(setting, () =>
+    nodes.every(
+      (node) =>
+        node.use(Leasing).leases.acquiring === 0 &&
+        node.state.list(SINGLETON).length === all.length,
+    ),
+  )
 }
 
 export const promises: Record<string, (setting: Setting) => Promise<void>> = {
@@ -223,6 +242,7 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     const all = await setting.start(3)
     const { runs, running, seen } = singletonOn(all)
     await until(setting, () => running().length === 1)
+    await untilElectionIsOver(setting, all)
     await setting.sleep(500)
     const [first] = runs
     await first.cluster.leave()
