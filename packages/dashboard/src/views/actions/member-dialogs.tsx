@@ -8,15 +8,11 @@ import { allMembers, localMember } from '../../state/members.ts'
 import { client } from '../../state/session.ts'
 
 /**
- * The HTTP timeout for joining and for setting the metadata. It is longer than the agent's own
- * timeout for these actions.
+ * The HTTP timeout for joining, leaving and setting the metadata. It is longer than the agent's own
+ * timeout for joining and for setting the metadata. A request to leave can time out while the agent
+ * is still handing over its keys.
  */
 const timeoutMs = 15_000
-/**
- * The HTTP timeout for leaving. The agent answers only after it has handed over its keys, which can
- * take more than a minute.
- */
-const leaveTimeoutMs = 90_000
 
 export function JoinDialog() {
   const join = async (form: FormData): Promise<string> => {
@@ -56,7 +52,7 @@ export function JoinDialog() {
 export function LeaveDialog() {
   const name = localMember.value?.name ?? '?'
   const leave = async (): Promise<string> => {
-    await client.json('v1/leave', { method: 'POST', timeoutMs: leaveTimeoutMs })
+    await client.json('v1/leave', { method: 'POST', timeoutMs })
     return t('leaveDone', { name })
   }
   const others = allMembers.value.filter(({ state, local }) => state === 'alive' && !local).length
