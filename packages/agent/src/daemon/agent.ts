@@ -96,6 +96,7 @@ export class Agent implements AgentServices, Disposable {
   private readonly left = new AbortController()
   /** The address of the HTTP API, as HOST:PORT. It is undefined until the agent is ready. */
   http: string | undefined
+  private runningLeave: Promise<void> | undefined
   private hasLeft = false
   /**
    * Events that occurred before `ready`. They are delayed, because `ready` must be the first line
@@ -400,10 +401,15 @@ export class Agent implements AgentServices, Disposable {
 
   /**
    * Hands this agent's keys over to other members, and leaves the cluster. It is called on a
-   * signal, or at a client's request.
+   * signal, or at a client's request. A second call waits for the first, because its caller ends
+   * the process afterwards, which would interrupt the handover.
    */
-  async leave(timeoutMs: number, forget: boolean): Promise<void> {
-    if (this.isLeaving) return
+  leave(timeoutMs: number, forget: boolean): Promise<void> {
+    this.runningLeave ??= this.handOverAndLeave(timeoutMs, forget)
+    return this.runningLeave
+  }
+
+  private async handOverAndLeave(timeoutMs: number, forget: boolean): Promise<void> {
     this.saved.close(forget)
     this.readiness.isLeaving = true
     this.left.abort()

@@ -164,6 +164,14 @@ describe('An agent', () => {
     expect(agent.readiness.reasons).toMatchObject([{ code: 'leaving' }])
   })
 
+  test('does not report a second leave as done while the first one is still running', async () => {
+    const { agent, told } = agentOf()
+    agent.announceReady('a', 'b')
+    void agent.leave(10, false)
+    await agent.leave(10, true)
+    expect(told().at(-1)).toMatchObject({ event: 'left' })
+  })
+
   test('finishes leaving and logs a warning if announcing the leave times out', async () => {
     const { agent, list, stderr, told } = agentOf()
     agent.announceReady('a', 'b')
