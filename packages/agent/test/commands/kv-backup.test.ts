@@ -233,6 +233,14 @@ test('Import reads a UTF-16 file from PowerShell, and skips expired keys', async
   expect(store.list().entries.map(({ key }) => key)).toEqual(['old', '中'])
 })
 
+test('An export does not disturb one that runs in another container with the same process id', async () => {
+  const { ask, file } = await agentWith(['a'])
+  const other = `${file}.${process.pid}.partial`
+  writeFileSync(other, 'running')
+  expect((await ask(['kv', 'export', file])).failure).toBeUndefined()
+  expect(readFileSync(other, 'utf8')).toBe('running')
+})
+
 test('A failed export leaves the previous file as it was', async () => {
   const { ask, file, store } = await agentWith(['a'])
   writeFileSync(file, 'previous')

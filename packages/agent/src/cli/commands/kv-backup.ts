@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { createReadStream, createWriteStream, statSync } from 'node:fs'
 import { open, realpath, rename, rm } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
@@ -190,7 +191,8 @@ async function replaceFile(file: string, lines: Lines): Promise<void> {
   // A pipe or a device cannot be replaced, so write to it directly.
   if (existing?.isFile() === false) return pipeline(lines, createWriteStream(file))
   const path = existing === undefined ? file : await realpath(file)
-  const partial = `${path}.${process.pid}.partial`
+  // The process id would not be unique, because containers that share a volume often have the same.
+  const partial = `${path}.${randomUUID().slice(0, 8)}.partial`
   try {
     // Create the file before reading any line. If the export failed at once, the file could otherwise
     // appear after `rm` has run.
