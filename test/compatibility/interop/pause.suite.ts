@@ -28,6 +28,10 @@ async function mixed(cluster, settings, sleeper) {
   const paused = await cluster.member(sleeper, 'paused', { own: true })
   await paused.join(others[0])
   await cluster.converged()
+  // A member that has just joined may be catching up on a late timer, and would not report a pause
+  // that begins at that moment. After a round of probes, it is idle.
+  const from = paused.log.events.length
+  for (const { name } of others) await paused.sees('ping', name, { from, timeoutMs: 20_000 })
   return { paused, others }
 }
 

@@ -25,6 +25,10 @@ interface Pending {
  * timers that expire meanwhile. If that timer is later than `latenessThresholdMs`, the engine is
  * notified that this process stalled.
  *
+ * Only that first timer's lateness counts, so a pause that begins while the sockets are being read
+ * may go unreported. Judging every timer would make a constantly busy process abandon so many probes
+ * that it might never detect a failed member.
+ *
  * The number of timers is bounded: the engine has a few for itself, and some for each suspicion and
  * each pending ping.
  */

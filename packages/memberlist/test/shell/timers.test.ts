@@ -86,6 +86,16 @@ describe("a member's timers", () => {
     expect(bench.log).toEqual(['drain', 'stalled 3000', 'probe'])
   })
 
+  it('judge only the first late timer, so that a constantly busy process can finish its probes', async () => {
+    const bench = new Bench()
+    bench.timers.set(GOSSIP, 800)
+    bench.timers.set(PROBE, 1_000)
+    bench.stall(900)
+    bench.stall(900)
+    await bench.finishDraining()
+    expect(bench.log).toEqual(['drain', 'gossip', 'probe'])
+  })
+
   it('share a single read of the sockets when several are late, and then fire in order', async () => {
     const bench = new Bench()
     bench.timers.set(SYNC, 300)
