@@ -28,6 +28,7 @@ function evidence(lines: Line[], held: number[], atN2 = held): Evidence {
   return {
     lines,
     hasLies: false,
+    hasFastClock: false,
     replicas: new Map([
       ['n1', replica(held)],
       ['n2', replica(atN2)],
@@ -81,9 +82,23 @@ describe('The checkers of the chaos suite', () => {
   it('report a lost write if it followed a delete, but not if the delete may have happened after it', () => {
     expect(complaining(evidence(told({ isDelete: true }, {}), []))).toEqual(['nothing lost'])
     expect(complaining(evidence(told({}, { isDelete: true, status: 0 }), []))).toEqual([])
-    expect(complaining(evidence(told({}, { isDelete: true, status: 404 }), []))).toEqual([
+    expect(complaining(evidence(told({}, { isDelete: true, status: 507 }), []))).toEqual([
       'nothing lost',
     ])
+  })
+
+  it('let the delete of an absent key beat a concurrent write, but not a later one', () => {
+    const judge = (answeredAt: number, hasFastClock = false) => {
+      const lines = told({}, { member: 'n2', isDelete: true, status: 404 })
+      // This version is stamped with the time 1,798,832,592,860.
+      lines[0].version = '01a2d2c717dc-0000-fc2adb97ebca2fed'
+      lines[0].answeredAt = 1_798_832_593_040
+      lines[1].answeredAt = answeredAt
+      return complaining({ ...evidence(lines, []), hasFastClock })
+    }
+    expect(judge(1_798_832_593_041)).toEqual([])
+    expect(judge(1_798_832_592_000)).toEqual(['nothing lost'])
+    expect(judge(1_798_832_592_000, true)).toEqual([])
   })
 
   it('report a deleted or overwritten value that has returned', () => {

@@ -17,8 +17,11 @@ export interface Line extends Deed {
   /** Stands in the value, so that whoever reads it knows whose it is. */
   readonly id: number
   readonly askedAt: number
-  /** `refused`: the answer says that nothing was changed. `unknown`: no answer, or none that tells. */
-  outcome: 'written' | 'refused' | 'unknown'
+  /**
+   * `refused`: the answer says that nothing was changed. `unknown`: no answer, or none that tells.
+   * `absent`: the member did not have the key. It still records the delete, but reports no version.
+   */
+  outcome: 'written' | 'refused' | 'unknown' | 'absent'
   answeredAt: number
   version: string | undefined
   /** Members that said they have it, the one that was asked included, less those that lost it since. */
@@ -33,6 +36,8 @@ export class Ledger {
   readonly lines: Line[] = []
   /** Whether there may be values that none of the clients wrote. */
   hasLies = false
+  /** Whether a member's clock has been set ahead. */
+  hasFastClock = false
   private liedUntil = 0
   /** When a member's disk was last set back. */
   private readonly setBackAt = new Map<string, number>()
@@ -62,7 +67,8 @@ export class Ledger {
         const setBackAt = this.setBackAt.get(holder) ?? 0
         if (setBackAt < line.askedAt) line.holders.add(holder)
       }
-    } else if (REFUSALS.has(status) || isOverload(status, body)) line.outcome = 'refused'
+    } else if (status === 404 && line.isDelete) line.outcome = 'absent'
+    else if (REFUSALS.has(status) || isOverload(status, body)) line.outcome = 'refused'
   }
 
   /**
