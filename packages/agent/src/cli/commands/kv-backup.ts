@@ -191,7 +191,7 @@ async function replaceFile(file: string, lines: Lines): Promise<void> {
   // A pipe or a device cannot be replaced, so write to it directly.
   if (existing?.isFile() === false) return pipeline(lines, createWriteStream(file))
   const path = existing === undefined ? file : await realpath(file)
-  // The process id would not be unique, because containers that share a volume often have the same.
+  // A process id would not be unique, because several containers may share the volume.
   const partial = `${path}.${randomUUID().slice(0, 8)}.partial`
   try {
     // Create the file before reading any line. If the export failed at once, the file could otherwise
