@@ -28,7 +28,6 @@ function evidence(lines: Line[], held: number[], atN2 = held): Evidence {
   return {
     lines,
     hasLies: false,
-    hasFastClock: false,
     replicas: new Map([
       ['n1', replica(held)],
       ['n2', replica(atN2)],
@@ -88,17 +87,18 @@ describe('The checkers of the chaos suite', () => {
   })
 
   it('let the delete of an absent key beat a concurrent write, but not a later one', () => {
-    const judge = (answeredAt: number, hasFastClock = false) => {
+    const stampedAt = 0x01a2d2c717dc
+    const judge = (writeAnswerMs: number, deleteAnswerMs: number) => {
       const lines = told({}, { member: 'n2', isDelete: true, status: 404 })
-      // This version is stamped with the time 1,798,832,592,860.
       lines[0].version = '01a2d2c717dc-0000-fc2adb97ebca2fed'
-      lines[0].answeredAt = 1_798_832_593_040
-      lines[1].answeredAt = answeredAt
-      return complaining({ ...evidence(lines, []), hasFastClock })
+      lines[0].answeredAt = stampedAt + writeAnswerMs
+      lines[1].answeredAt = stampedAt + deleteAnswerMs
+      return complaining(evidence(lines, []))
     }
-    expect(judge(1_798_832_593_041)).toEqual([])
-    expect(judge(1_798_832_592_000)).toEqual(['nothing lost'])
-    expect(judge(1_798_832_592_000, true)).toEqual([])
+    expect(judge(10, 0)).toEqual([])
+    expect(judge(10, -1)).toEqual(['nothing lost'])
+    // A stamp in the future does not show when the write was made.
+    expect(judge(-3_600_000, -3_600_000)).toEqual([])
   })
 
   it('report a deleted or overwritten value that has returned', () => {

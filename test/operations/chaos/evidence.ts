@@ -29,7 +29,6 @@ export interface Evidence {
   readonly lines: readonly Line[]
   /** Whether somebody with the key may have written values of its own. */
   readonly hasLies: boolean
-  readonly hasFastClock: boolean
   /** By member and key, as it was when all had had their time to agree. */
   readonly replicas: ReadonlyMap<string, ReadonlyMap<string, Found>>
   /** When the replicas were read: not before, not after. */

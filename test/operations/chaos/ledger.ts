@@ -36,8 +36,6 @@ export class Ledger {
   readonly lines: Line[] = []
   /** Whether there may be values that none of the clients wrote. */
   hasLies = false
-  /** Whether a member's clock has been set ahead. */
-  hasFastClock = false
   private liedUntil = 0
   /** When a member's disk was last set back. */
   private readonly setBackAt = new Map<string, number>()

@@ -128,7 +128,6 @@ async function play(
   return {
     lines: ledger.lines,
     hasLies: ledger.hasLies,
-    hasFastClock: ledger.hasFastClock,
     replicas,
     read: { from, to: Date.now() },
     failures,

@@ -2,9 +2,6 @@ import type { Evidence } from '../evidence.ts'
 import type { Line } from '../ledger.ts'
 import { describeLine, historiesOf, isLater, mayHaveEnded } from './history.ts'
 
-/** Quick writes of one key get consecutive stamps, which can run this far ahead of the clock. */
-const STAMP_LEAD_MS = 100
-
 /**
  * What was acknowledged is there, at every member. Three things excuse that a key is gone: its
  * latest write was a delete, or is over; a delete without a known version, which may have won; and
@@ -19,7 +16,7 @@ export function nothingLost(evidence: Evidence): string[] {
         line.outcome !== 'refused' &&
         mayHaveEnded(line, evidence.read.to) &&
         (line.outcome === 'absent'
-          ? evidence.hasFastClock || mayHaveBeaten(line, latest)
+          ? mayHaveBeaten(line, latest)
           : !isLater(latest.version, line.version)),
     )
     if (!mayBeGone) complaints.push(`${member} has no ${key}; expected: ${describeLine(latest)}`)
@@ -34,7 +31,5 @@ export function nothingLost(evidence: Evidence): string[] {
  */
 function mayHaveBeaten(deletion: Line, write: Line): boolean {
   const stampedAt = Number.parseInt(write.version ?? '', 16)
-  return (
-    stampedAt <= deletion.answeredAt + STAMP_LEAD_MS || stampedAt > write.answeredAt + STAMP_LEAD_MS
-  )
+  return stampedAt <= deletion.answeredAt || stampedAt > write.answeredAt
 }

@@ -8,8 +8,7 @@ export const clock: Fault = {
     who: [draws.pick(members)],
     how: { hours: draws.pick([-25, -2, -1, 1, 2, 25]) },
   }),
-  async strike({ member, ledger }, { who: [name = ''], how }, over) {
-    ledger.hasFastClock ||= Number(how['hours']) > 0
+  async strike({ member }, { who: [name = ''], how }, over) {
     member(name).setClock(Number(how['hours']) * HOUR_MS)
     await over
     member(name).setClock(0)
