@@ -6,6 +6,7 @@ import { agents, applications, deploy, inEveryOrder, thereAndBack } from './depl
 
 describe.concurrent.each(
   variants(
+    ['0.10', { locks: true, objects: true }],
     ['0.9', { locks: true, objects: true }],
     ['0.8', { locks: true, objects: true }],
     ['0.7', { locks: true, objects: true }],

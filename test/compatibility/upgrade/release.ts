@@ -14,9 +14,10 @@ export const RELEASES: Readonly<Record<string, string>> = {
   '0.7': '4e2352d',
   '0.8': '27149a2',
   '0.9': 'ecd77583',
+  '0.10': '4af7550c',
 }
 
-export const LAST_RELEASE = '0.9'
+export const LAST_RELEASE = '0.10'
 
 /** A build that reads what a release has stored. CI builds only the last release, which reads all. */
 export function buildReader(release: string): Promise<string> {

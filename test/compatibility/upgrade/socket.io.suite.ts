@@ -16,7 +16,7 @@ async function serve(cluster, checkout, room) {
   return server.httpServer.address().port
 }
 
-it.each(variants('0.9', '0.1'))(
+it.each(variants('0.10', '0.1'))(
   'the Socket.IO adapter lists all rooms in a cluster where one server runs %s',
   async (release) => {
     const checkouts = [root, root, await buildRelease(RELEASES[release])]
