@@ -9,7 +9,9 @@ import { complaint, emptyProject } from './project.mjs'
 const WITHIN_MS = 90_000
 
 const self = fileURLToPath(import.meta.url)
-const OWN_NETWORK = ['--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
+/** In a user namespace, the real root could no longer enter another user's home. */
+const ownRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
+const OWN_NETWORK = [...ownRoot, '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 
 /** The programs use the default ports, so each gets a network of its own where Linux allows it. */
 export function isolatedPrograms(folder) {

@@ -9,7 +9,8 @@ const TOOLS = ['ip', 'nft', 'unshare', 'setpriv']
 export const OUTSIDE = process.env.SUITE_OUTSIDE
 export const isIsolated = OUTSIDE !== undefined
 
-const ownRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
+/** Flags of `unshare`. In a user namespace, the real root could no longer enter another user's home. */
+export const ownRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
 /** Stands before a command to run it in new namespaces, which end with the caller. */
 export const enter = [
   ...['setpriv', '--pdeathsig', 'KILL', 'unshare', ...ownRoot],

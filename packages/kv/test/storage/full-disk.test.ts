@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
+import { ownRoot } from '../../../../test/support/isolation.ts'
 import { temporaryDirectory } from './contents.ts'
 
 const fromSources = new URL('../../../../scripts/typescript.mjs', import.meta.url).href
@@ -10,7 +11,7 @@ const program = join(import.meta.dirname, 'small-disk.ts')
 /** Runs a command where a small file system is mounted at the directory, for it alone. */
 function onSmallDisk(directory: string, ...command: string[]) {
   const script = 'mount -t tmpfs -o size=32m tmpfs "$0" && exec "$@"'
-  return spawnSync('unshare', ['-rm', 'sh', '-c', script, directory, ...command], {
+  return spawnSync('unshare', [...ownRoot, '--mount', 'sh', '-c', script, directory, ...command], {
     encoding: 'utf8',
   })
 }
