@@ -1,4 +1,4 @@
-# Runs .ci/run for the workflows Tests, Nightly and Release.
+# Runs the groups of .ci/run side by side, for the workflows Tests, Nightly and Release.
 name: Check
 on:
   workflow_call:
@@ -12,7 +12,38 @@ on:
 permissions:
   contents: read
 jobs:
-  check:
+  # Most mistakes show here within minutes, before the groups take a runner each.
+  first:
+    strategy:
+      fail-fast: false
+      matrix:
+        script: [lint, test]
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+          package-manager-cache: false
+      - run: npm run ${{ matrix.script }}
+  group:
+    needs: first
+    strategy:
+      fail-fast: false
+      matrix:
+        group:
+          - applications
+          - browser
+          - compatibility
+          - guarantees
+          - manual
+          - operations
+          - packaging
+          - sources
+          - support
     runs-on: ubuntu-latest
     timeout-minutes: ${{ inputs.minutes }}
     steps:
@@ -34,8 +65,8 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: ${{ runner.temp }}/downloads
-          key: downloads-${{ hashFiles('package-lock.json', '**/go.sum') }}
-          restore-keys: downloads-
+          key: downloads-${{ matrix.group }}-${{ hashFiles('package-lock.json', '**/go.sum') }}
+          restore-keys: downloads-${{ matrix.group }}-
       # The Kubernetes suite needs this module, and changes nothing on the machine itself.
       - if: ${{ contains(inputs.flags, '--all') }}
         run: sudo modprobe br_netfilter
@@ -47,12 +78,13 @@ jobs:
           downloads=$RUNNER_TEMP/downloads
           sudo env "PATH=$PATH" CI=true "npm_config_cache=$downloads/npm" \
             "GOMODCACHE=$downloads/go" "GOCACHE=$downloads/go-build" \
-            "CONDA_PKGS_DIRS=$downloads/conda" .ci/run ${{ inputs.flags }}
+            "CONDA_PKGS_DIRS=$downloads/conda" \
+            .ci/run ${{ inputs.flags }} debian build ${{ matrix.group }}
           sudo chown -R "$USER" "$downloads"
       - if: ${{ !success() }}
         uses: actions/upload-artifact@v6
         with:
-          name: logs
+          name: logs-${{ matrix.group }}
           include-hidden-files: true
           path: |
             .cache/check/*.log

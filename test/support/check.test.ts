@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { IDLE, schedule } from '../../scripts/check/schedule.ts'
@@ -29,6 +30,13 @@ describe('a check that cannot run', { timeout: 120_000 }, () => {
     expect(stdout).toMatch(/SKIPPED migration-table: .*needs Go\n0 passed, 0 failed, 1 skipped\n$/)
     expect(status).toBe(0)
   })
+})
+
+it('the GitHub workflow runs every group of checks', () => {
+  const file = join(import.meta.dirname, '../../.github/workflows/check.yml')
+  const [, list] = /group:\n((?: +- \w+\n)+)/.exec(readFileSync(file, 'utf8'))
+  const groups = Object.values(table).flatMap((checks) => checks.map(({ group }) => group))
+  expect(new Set(list.match(/\w+/g))).toEqual(new Set(groups))
 })
 
 it.each(['build', 'unit-long', 'site', 'upgrade'])(
