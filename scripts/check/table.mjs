@@ -91,9 +91,7 @@ const onThisMachine = [
   check('operations', 'add-key', () => typeScriptTool('scripts/check/add-key.ts')),
   check('manual', 'documents', () => documents()),
   check('manual', 'examples', runExamples),
-  check('packaging', 'tarballs', () =>
-    tool('scripts/packages/release.mjs', 'minor', '--dry-run', '--built'),
-  ),
+  check('packaging', 'tarballs', () => tool('scripts/packages/test-tarballs.mjs', '--short')),
   check('applications', 'next', () => next(['16'])),
   check('guarantees', 'kv-crash', crash),
   check('packaging', 'installing', () =>

@@ -1,8 +1,7 @@
 // Makes a release: one version for all packages, the changelog, the tarballs with all checks, a tag.
-//   npm run release -- major|minor|patch|1.2.3 [--dry-run [--built]]
+//   npm run release -- major|minor|patch|1.2.3 [--dry-run]
 // It first runs `npm run check -- --all`. With --dry-run it checks only the tarballs, and changes nothing.
 // It never publishes: CI does, once the tag is there.
-// With --built, a dry run uses the last build.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +13,7 @@ const steps = ['major', 'minor', 'patch']
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { 'dry-run': { type: 'boolean', default: false }, built: { type: 'boolean' } },
+  options: { 'dry-run': { type: 'boolean', default: false } },
 })
 const isDryRun = values['dry-run']
 const read = (path) => readFileSync(join(root, path), 'utf8')
@@ -110,8 +109,8 @@ const current = JSON.parse(read('packages/toolkit/package.json')).version
 const version = nextVersion(lastRelease(), positionals[0])
 const tag = `v${version}`
 checkRepository(tag)
-if (!isDryRun) runScript('--import', './scripts/typescript.mjs', 'scripts/check.mjs', '--all')
 const changes = [...manifestsAt(version), ...mentionsAt(current, version), changelogAt(version)]
+if (!isDryRun) runScript('--import', './scripts/typescript.mjs', 'scripts/check.mjs', '--all')
 console.log(`${tag} changes ${changes.map(([path]) => path).join(', ')}`)
 if (!isDryRun) {
   for (const [path, text] of changes) writeFileSync(join(root, path), text)
@@ -122,7 +121,7 @@ if (!isDryRun) {
   })
 }
 
-if (!(isDryRun && values.built)) runScript('scripts/build.mjs')
+runScript('scripts/build.mjs')
 runScript('scripts/packages/test-tarballs.mjs', '--short')
 if (isDryRun) console.log(`Dry run: ${tag} could be released. Nothing was changed.`)
 else {
