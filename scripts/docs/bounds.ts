@@ -70,7 +70,8 @@ export function halfSourced(document: string): string[] {
 export function documentPaths(): string[] {
   const root = fileURLToPath(new URL('../..', import.meta.url))
   const packages = readdirSync(join(root, 'packages')).map((name) => `packages/${name}`)
-  const files = ['', ...packages].flatMap((folder) =>
+  const besideCode = ['examples/production', 'test/guarantees', 'test/operations']
+  const files = ['', ...packages, ...besideCode].flatMap((folder) =>
     readdirSync(join(root, folder)).map((file) => join(root, folder, file)),
   )
   const inDocs = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })

@@ -67,7 +67,11 @@ export default defineConfig({
         nav: [
           { text: 'Library', link: '/packages/memberlist' },
           { text: 'Store', link: '/operations/keys-and-values' },
-          { text: 'Toolkit', link: '/guides/start', activeMatch: '^/guides/(?!migration-from-go)' },
+          {
+            text: 'Toolkit',
+            link: '/guides/start',
+            activeMatch: '^/guides/(?!migration-from-go|hooks|hash-ring)',
+          },
           { text: 'Operations', link: '/operations/agent' },
           { text: 'Reference', link: '/reference/options', activeMatch: '^/reference/' },
         ],
@@ -88,7 +92,7 @@ export default defineConfig({
           {
             text: '工具包',
             link: '/zh/guides/start',
-            activeMatch: '^/zh/guides/(?!migration-from-go)',
+            activeMatch: '^/zh/guides/(?!migration-from-go|hooks|hash-ring)',
           },
           { text: '运维', link: `/${addressOf(inChinese('docs/operations/agent.md'))}` },
           { text: '参考', link: '/zh/reference/options' },

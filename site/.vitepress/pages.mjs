@@ -7,16 +7,16 @@ export const root = fileURLToPath(new URL('../../', import.meta.url))
 /** What is no page: documents of tests and tools, and the READMEs, whose place is the first page. */
 export const notPages = [
   ...['README*.md', '.*/**', '**/node_modules/**', '**/dist/**', '**/test/**', '**/fixtures/**'],
-  ...['bench/**', 'deploy/**', 'examples/**', 'interop/**', 'scripts/**', 'site/*.md'],
-  'packages/*/*/**',
+  ...['bench/**', 'deploy/**', 'interop/**', 'scripts/**', 'site/*.md'],
+  ...['packages/*/*/**', 'examples/*.md', 'examples/!(production)/**'],
 ]
 
 /** Where on the site a document of the repository is. */
 export function addressOf(document) {
   return document
     .replace(/^(?:docs|site)\//, '')
-    .replace(/^packages\/([^/]+)\/README\.md$/, 'packages/$1.md')
-    .replace(/^packages\/([^/]+)\/README\.zh-CN\.md$/, 'zh/packages/$1.md')
+    .replace(/^((?:packages|examples)\/[^/]+)\/README\.md$/, '$1.md')
+    .replace(/^((?:packages|examples)\/[^/]+)\/README\.zh-CN\.md$/, 'zh/$1.md')
     .replace(/^[A-Z]+\.md$/, (name) => `project/${name.toLowerCase()}`)
     .replace(/\/README\.md$/, '/index.md')
 }
@@ -33,7 +33,7 @@ export function resolveLink(document, link) {
   // The first page has no places of the README. Who is sent to one wants to install it.
   if (home !== undefined) return hash === '' ? home : `${home}guides/start.md`
   const isPage =
-    /^(?:docs\/.*|site\/reference\/[^/]+|packages\/[^/]+\/README(?:\.zh-CN)?|[A-Z]+)\.md$/.test(
+    /^(?:docs\/.*|site\/reference\/[^/]+|(?:packages\/[^/]+|examples\/production)\/README(?:\.zh-CN)?|[A-Z]+)\.md$/.test(
       file,
     ) && existsSync(root + file)
   return isPage ? `/${addressOf(file).replace(/(?:^|(?<=\/))index\.md$/, '')}${hash}` : undefined
@@ -43,7 +43,7 @@ export function resolveLink(document, link) {
 export function inChinese(document) {
   const translation = document
     .replace(/^docs\/(?!zh\/)/, 'docs/zh/')
-    .replace(/^(packages\/[^/]+\/README)\.md$/, '$1.zh-CN.md')
+    .replace(/^((?:packages|examples)\/[^/]+\/README)\.md$/, '$1.zh-CN.md')
   return existsSync(root + translation) ? translation : document
 }
 

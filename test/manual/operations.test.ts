@@ -67,40 +67,38 @@ interface Dashboard {
   readonly templating: { readonly list: readonly { readonly name: string }[] }
 }
 
-describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.md'])(
-  'The page %s',
-  (page) => {
-    const operations = read(page)
-    const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
+describe.each(['docs', 'docs/zh'])('The manual in %s', (folder) => {
+  const operations =
+    read(`${folder}/operations/monitoring.md`) + read(`${folder}/reference/warnings.md`)
+  const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
 
-    it('documents every metric', () => {
-      const documented = [...exposed].filter(
-        (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
-      )
-      expect(documented.length).toBeGreaterThan(50)
-      expect(documented.filter((name) => !spans.has(name))).toEqual([])
-    })
+  it('documents every metric', () => {
+    const documented = [...exposed].filter(
+      (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
+    )
+    expect(documented.length).toBeGreaterThan(50)
+    expect(documented.filter((name) => !spans.has(name))).toEqual([])
+  })
 
-    it('documents every warning code and rejection reason', () => {
-      const agent = [...read('packages/agent/src/daemon/run.ts').matchAll(/code: '([\w-]+)'/g)]
-      const codes = [
-        ...rejectionReasons,
-        ...Object.keys(ownWarnings),
-        ...storeWarnings(),
-        ...agent.map(([, code]) => code),
-      ]
-      expect(codes).toEqual(expect.arrayContaining(['events-missed', 'kv-clock', 'stalled']))
-      expect(codes.filter((code) => !spans.has(code))).toEqual([])
-    })
+  it('documents every warning code and rejection reason', () => {
+    const agent = [...read('packages/agent/src/daemon/run.ts').matchAll(/code: '([\w-]+)'/g)]
+    const codes = [
+      ...rejectionReasons,
+      ...Object.keys(ownWarnings),
+      ...storeWarnings(),
+      ...agent.map(([, code]) => code),
+    ]
+    expect(codes).toEqual(expect.arrayContaining(['events-missed', 'kv-clock', 'stalled']))
+    expect(codes.filter((code) => !spans.has(code))).toEqual([])
+  })
 
-    it('documents every alert', () => {
-      const rules = read('deploy/prometheus/hearsay.rules.yml')
-      const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
-      expect(alerts.length).toBeGreaterThan(15)
-      expect(alerts.filter((name) => !spans.has(name))).toEqual([])
-    })
-  },
-)
+  it('documents every alert', () => {
+    const rules = read('deploy/prometheus/hearsay.rules.yml')
+    const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
+    expect(alerts.length).toBeGreaterThan(15)
+    expect(alerts.filter((name) => !spans.has(name))).toEqual([])
+  })
+})
 
 describe('deploy/', () => {
   const rules = read('deploy/prometheus/hearsay.rules.yml')

@@ -71,9 +71,9 @@ describe('docs/reference', () => {
     expect(document).toBe(await withAgentFlags(document))
   })
 
-  it('internals/chaos.md names tests that exist', () => {
+  it('test/guarantees/README.md names tests that exist', () => {
     const folders = ['', 'test/guarantees/virtual-deployments/checkers', 'packages/toolkit/test']
-    const files = all(read('docs/internals/chaos.md'), /`([\w./-]+\.ts)`/g)
+    const files = all(read('test/guarantees/README.md'), /`([\w./-]+\.ts)`/g)
     const exists = (file: string) => folders.some((folder) => existsSync(join(root, folder, file)))
     expect(files).not.toEqual([])
     expect(files.filter((file) => !exists(file))).toEqual([])

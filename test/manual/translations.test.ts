@@ -8,10 +8,13 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 /** Each document in Chinese, and the English one that it has to say the same as. */
 const translations = [
-  ...['', 'packages/memberlist/', 'packages/kv/', 'examples/key-value/'].map((folder) => [
-    `${folder}README.zh-CN.md`,
-    `${folder}README.md`,
-  ]),
+  ...[
+    '',
+    'packages/memberlist/',
+    'packages/kv/',
+    'examples/key-value/',
+    'examples/production/',
+  ].map((folder) => [`${folder}README.zh-CN.md`, `${folder}README.md`]),
   ...readdirSync(join(root, 'docs/zh'), { recursive: true, encoding: 'utf8' })
     .map((file) => file.replaceAll('\\', '/'))
     .filter((file) => file.endsWith('.md'))

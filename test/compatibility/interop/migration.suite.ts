@@ -17,7 +17,7 @@ const options = `{
     },
   },
 }`
-const [ring] = programsIn(readFileSync(join(root, 'docs/guides/migration-from-go.md'), 'utf8'))
+const [ring] = programsIn(readFileSync(join(root, 'docs/guides/hash-ring.md'), 'utf8'))
 const program = `
 import { createInterface } from 'node:readline'
 import { local } from '@hearsay/memberlist'

@@ -128,8 +128,9 @@ it.each(['is listed', 'holds a lease'])(
 )
 
 it('claims stay valid while the tables are moved to another schema as the guide describes', async () => {
-  const page = readFileSync(join(root, 'docs/operations/coordinators.md'), 'utf8')
-  const [move, finish] = [...page.matchAll(/```sql\n(.*?)```/gs)].map(([, text]) => text)
+  const page = readFileSync(join(root, 'docs/reference/coordinators.md'), 'utf8')
+  const section = page.slice(page.indexOf('## Move the tables'))
+  const [move, finish] = [...section.matchAll(/```sql\n(.*?)```/gs)].map(([, text]) => text)
   const { direct } = await newDatabase()
   const old = await start(direct)
   await Promise.all([old.list(), old.leases.claim(job, never())])

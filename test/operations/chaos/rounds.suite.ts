@@ -1,4 +1,4 @@
-// Real agents under random faults, in rounds. See docs/internals/chaos.md.
+// Real agents under random faults, in rounds. See test/guarantees/README.md.
 import { it } from 'vitest'
 import { firstSeed, runRound } from './round.ts'
 import { drawShape } from './shape.ts'

@@ -1,4 +1,4 @@
-// One round for each kind of small cluster. See docs/internals/chaos.md.
+// One round for each kind of small cluster. See test/guarantees/README.md.
 import { isDeepStrictEqual } from 'node:util'
 import { it } from 'vitest'
 import { firstSeed, runRound } from './round.ts'
