@@ -215,7 +215,7 @@ export default tseslint.config(
   },
   {
     files: ['packages/kv/src/**/*.ts'],
-    rules: layer('memberlist/(src|dist|internal)'),
+    rules: layer('memberlist/(src|dist)/'),
   },
   {
     files: ['packages/kv/src/replica/**/*.ts', 'packages/kv/src/wire/**/*.ts'],
@@ -230,9 +230,9 @@ export default tseslint.config(
     },
   },
   {
-    // Serf's layer uses memberlist as any application would.
+    // Serf's layer uses memberlist as any application would, apart from the shared helpers.
     files: ['packages/serf/src/**/*.ts'],
-    rules: layer('memberlist/'),
+    rules: layer('memberlist/(?!internal$)'),
   },
   {
     files: ['packages/serf/src/protocol/**/*.ts', 'packages/serf/src/wire/**/*.ts'],

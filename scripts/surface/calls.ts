@@ -6,6 +6,7 @@ import ts from 'typescript'
 import type { Exports } from './exports.ts'
 import { constructorsOf, isOurs } from './signatures.ts'
 
+const HELPERS = '@hearsay/memberlist/internal'
 const packages = [
   { name: '@hearsay/memberlist', folder: 'memberlist', from: './arguments/calls.ts' },
   { name: '@hearsay/kv', folder: 'kv' },
@@ -25,7 +26,7 @@ const CONVERTED = /toolkit\/src\/(config\/\S+ (\w*[pP]ort|minimum)|topics\/topic
 
 /** The text of each table, by its path. */
 export function callTables(exports: Exports, checkout: string): Map<string, string> {
-  const tables = packages.map(({ name, folder, from = '@hearsay/memberlist', below = '' }) => {
+  const tables = packages.map(({ name, folder, from = HELPERS, below = '' }) => {
     const source = join(checkout, 'packages', folder, 'src')
     const used = ts.sys.readDirectory(source).flatMap((file) => {
       const uses = readFileSync(file, 'utf8').matchAll(

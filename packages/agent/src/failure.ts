@@ -1,5 +1,6 @@
 import type { KvError } from '@hearsay/kv'
-import { MemberlistError, reasonOf, withoutSecrets } from '@hearsay/memberlist'
+import { MemberlistError } from '@hearsay/memberlist'
+import { reasonOf, withoutSecrets } from '@hearsay/memberlist/internal'
 
 export { reasonOf }
 

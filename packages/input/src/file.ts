@@ -1,5 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { MemberlistError, shown, withoutSecrets } from '@hearsay/memberlist'
+import { MemberlistError } from '@hearsay/memberlist'
+import { shown, withoutSecrets } from '@hearsay/memberlist/internal'
 import { parseJsonInput } from './json.ts'
 import { decodeText } from './text.ts'
 

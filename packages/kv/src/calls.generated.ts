@@ -1,5 +1,5 @@
 // Generated from the public types by `npm run surface -- --write`.
-import { Calls } from '@hearsay/memberlist'
+import { Calls } from '@hearsay/memberlist/internal'
 export const calls = /* @__PURE__ */ new Calls({
   'KvStore.attach': { list: 'instance', links: 'instance|undefined' },
   'KvStore.close': {},

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { shown, shownData } from '@hearsay/memberlist'
+import { shown, shownData } from '@hearsay/memberlist/internal'
 import { KvError } from './errors.ts'
 import { kvLimits } from './limits.ts'
 import { MAX_MS } from './replica/write.ts'

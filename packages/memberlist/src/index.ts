@@ -1,9 +1,6 @@
 // The public entry point. Types marked `@internal` are here because public declarations mention
 // them: without a name, a user's own declarations could fail with TS2742.
 
-export { Calls } from './arguments/calls.ts'
-export { withInherited } from './arguments/copy.ts'
-export { shown, shownData, withoutSecrets } from './arguments/secrets.ts'
 export {
   lan,
   local,
@@ -13,7 +10,6 @@ export {
   settingDefinitions,
   wan,
 } from './config.ts'
-export { detached } from './context.ts'
 export type { BroadcastOutcome, ChoosePartners, PeerEntry, ProtocolStats } from './core/index.ts'
 export { channels, type PacketKind } from './diagnostics.ts'
 export { type ErrorCode, errorCodes, MemberlistError } from './errors.ts'
@@ -64,9 +60,16 @@ export type {
   TransportHandler,
 } from './transport/transport.ts'
 export { type UdpTcpOptions, UdpTcpTransport } from './transport/udp-tcp.ts'
-export { printWarning, reasonOf } from './user-errors.ts'
 export { bytesFromHost, hostFromBytes } from './wire/host.ts'
 export { Keyring } from './wire/keyring.ts'
 export { type RejectionReason, rejectionReasons } from './wire/rejection.ts'
 export type { Speaks } from './wire/speaks.ts'
 export { bytesFromText, textFromBytes } from './wire/text.ts'
+
+// Earlier releases exported these helpers here. Our own packages import them from `/internal`.
+
+export { Calls } from './arguments/calls.ts'
+export { withInherited } from './arguments/copy.ts'
+export { shown, shownData, withoutSecrets } from './arguments/secrets.ts'
+export { detached } from './context.ts'
+export { printWarning, reasonOf } from './user-errors.ts'

@@ -1,5 +1,8 @@
 // Clocks, addresses and other helpers that our own packages share. This entry point is not public.
 
+export { Calls } from './arguments/calls.ts'
+export { withInherited } from './arguments/copy.ts'
+export { shown, shownData, withoutSecrets } from './arguments/secrets.ts'
 export { backoff } from './backoff.ts'
 export { type CancelTimer, type Clock, realTimers, systemClock, within } from './clock.ts'
 export { resolveSettings } from './config.ts'
@@ -18,3 +21,4 @@ export { advertiseHost } from './transport/advertise.ts'
 export { listen } from './transport/bind.ts'
 export { parseJoinAddress } from './transport/join-address.ts'
 export { checkServerIdentity } from './transport/tcp/server-identity.ts'
+export { printWarning, reasonOf } from './user-errors.ts'

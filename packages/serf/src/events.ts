@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { Readable } from 'node:stream'
-import { detached, limits, printWarning, reasonOf } from '@hearsay/memberlist'
+import { limits } from '@hearsay/memberlist'
+import { detached, printWarning, reasonOf } from '@hearsay/memberlist/internal'
 import { check } from './options.ts'
 import type { MemberEventType, SerfMember } from './protocol/membership.ts'
 

@@ -1,4 +1,4 @@
-import { detached } from '@hearsay/memberlist'
+import { detached } from '@hearsay/memberlist/internal'
 import { outdatedRuntime } from '@hearsay/memberlist/links'
 import type { Cluster } from './cluster.ts'
 import { HearsayError } from './common/errors.ts'

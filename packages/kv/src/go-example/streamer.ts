@@ -1,4 +1,5 @@
-import { type Member, type Memberlist, MemberlistError, reasonOf } from '@hearsay/memberlist'
+import { type Member, type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { reasonOf } from '@hearsay/memberlist/internal'
 import { joinUpdates } from './message.ts'
 import { type Batch, Outbox } from './outbox.ts'
 

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { detached, printWarning, reasonOf } from '@hearsay/memberlist'
+import { detached, printWarning, reasonOf } from '@hearsay/memberlist/internal'
 import type { KvError } from '../errors.ts'
 import type { KvEventMap, KvEventName, KvWarning } from '../store.ts'
 import { ChangeLog, type ChangeWithoutCursor, type LazyPut } from './change-log.ts'

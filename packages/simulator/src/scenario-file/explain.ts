@@ -1,4 +1,5 @@
-import { settingDefinitions, shown } from '@hearsay/memberlist'
+import { settingDefinitions } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import type { z } from 'zod'
 import { stepFields } from './steps.ts'
 

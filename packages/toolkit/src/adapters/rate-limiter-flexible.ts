@@ -1,4 +1,4 @@
-import { withInherited } from '@hearsay/memberlist'
+import { withInherited } from '@hearsay/memberlist/internal'
 import { RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
 import StoreAbstract from 'rate-limiter-flexible/lib/RateLimiterStoreAbstract.js'
 import type { Counted, Operation } from '../limiter/counts.ts'

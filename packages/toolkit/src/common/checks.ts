@@ -1,4 +1,4 @@
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { encodeOne } from '../codec/values.ts'
 import { HearsayError } from './errors.ts'

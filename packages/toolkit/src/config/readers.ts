@@ -11,7 +11,8 @@ import {
   withoutScheme,
 } from '@hearsay/input'
 import type { Settings } from '@hearsay/memberlist'
-import { settingDefinitions, shown } from '@hearsay/memberlist'
+import { settingDefinitions } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 
 // Parsers for options and environment variables that are given as text. The agent reads some of the

@@ -1,4 +1,4 @@
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'

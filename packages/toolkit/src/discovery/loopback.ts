@@ -1,7 +1,7 @@
 // Without a gossip key, anybody who can reach a process can send it anything. Unless `insecure` is
 // set, a process without a key may therefore listen on and join only loopback addresses.
 import { isLoopback } from '@hearsay/input'
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 
 /**

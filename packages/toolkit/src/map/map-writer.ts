@@ -1,5 +1,5 @@
 import { type EmbeddedStore, kvLimits } from '@hearsay/kv/internal'
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { WarningInterval } from '../common/warning-interval.ts'

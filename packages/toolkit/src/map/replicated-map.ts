@@ -1,4 +1,4 @@
-import { shown, withInherited } from '@hearsay/memberlist'
+import { shown, withInherited } from '@hearsay/memberlist/internal'
 import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { checkEvent, Emitter, type ListenerOptions, listen, type Stop } from '../common/emitter.ts'

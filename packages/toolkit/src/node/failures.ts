@@ -1,4 +1,4 @@
-import { printWarning } from '@hearsay/memberlist'
+import { printWarning } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
 import { detailOf } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'

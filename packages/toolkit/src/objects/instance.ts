@@ -1,5 +1,4 @@
-import { shown } from '@hearsay/memberlist'
-import { detached } from '@hearsay/memberlist/internal'
+import { detached, shown } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
 import { type Stop, stopOf } from '../common/emitter.ts'
 import { labelOf } from '../common/ids.ts'

@@ -1,4 +1,4 @@
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { checkKey } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Member } from '../node/members/membership.ts'

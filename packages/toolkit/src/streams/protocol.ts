@@ -18,7 +18,7 @@
  */
 
 import { Buffer } from 'node:buffer'
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { decodeOne, encodeValue } from '../codec/values.ts'
 import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'

@@ -1,4 +1,4 @@
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import type { GapReason } from '@hearsay/memberlist/links'
 import { share } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'

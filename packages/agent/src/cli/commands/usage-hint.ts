@@ -1,4 +1,4 @@
-import { withoutSecrets } from '@hearsay/memberlist'
+import { withoutSecrets } from '@hearsay/memberlist/internal'
 import type { CommanderError } from 'commander'
 import { formats } from '../../output/output.ts'
 import { shellQuote } from '../../output/shell-quote.ts'

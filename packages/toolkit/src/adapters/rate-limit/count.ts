@@ -1,4 +1,4 @@
-import { shown } from '@hearsay/memberlist'
+import { shown } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
 import { type LimitSource, type LimitState, windowState } from '../../diagnostics/limit-access.ts'
 import type { Counted, Operation } from '../../limiter/counts.ts'

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { withInherited } from '@hearsay/memberlist'
+import { withInherited } from '@hearsay/memberlist/internal'
 import type { ConnectionOptions } from 'mysql2'
 import { HearsayError } from '../../common/errors.ts'
 import { wrongSettings } from '../database/errors.ts'

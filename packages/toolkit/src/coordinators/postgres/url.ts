@@ -1,4 +1,4 @@
-import { withInherited } from '@hearsay/memberlist'
+import { withInherited } from '@hearsay/memberlist/internal'
 import type { ClientConfig } from 'pg'
 import { HearsayError } from '../../common/errors.ts'
 import { authorityOf, checkNoClient, malformedUrl, parametersOf } from '../database/url.ts'

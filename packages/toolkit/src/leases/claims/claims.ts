@@ -1,5 +1,4 @@
-import { withInherited } from '@hearsay/memberlist'
-import { backoff } from '@hearsay/memberlist/internal'
+import { backoff, withInherited } from '@hearsay/memberlist/internal'
 import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { Emitter } from '../../common/emitter.ts'
 import { HearsayError, messageOf } from '../../common/errors.ts'

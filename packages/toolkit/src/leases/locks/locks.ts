@@ -1,4 +1,4 @@
-import { withInherited } from '@hearsay/memberlist'
+import { withInherited } from '@hearsay/memberlist/internal'
 import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
