@@ -3,6 +3,7 @@
 export { MAP_HANDLER, ReplicaDriver, type Send } from './driver/replica-driver.ts'
 export { kvLimits } from './limits.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
+export { CopyMachine, type CopyPhase } from './replica/copy-machine.ts'
 export type {
   Instant,
   ReplicaEffects,
@@ -19,6 +20,7 @@ export { diskRefuses, makeDirectory } from './storage/disk.ts'
 export { checkFormat } from './storage/format.ts'
 export { openStorageWithProgress } from './storage/open-storage.ts'
 export { deleteAbsent } from './stores/base-store.ts'
+export { type CopyView, copyViewOf } from './stores/copy-view.ts'
 export { EmbeddedStore } from './stores/embedded-store.ts'
 export type { PackedEntry } from './stores/entries.ts'
 export {
@@ -28,6 +30,7 @@ export {
   listPacked,
   onSourceLost,
 } from './stores/native-store.ts'
+export { searchMsOf } from './stores/readiness.ts'
 export { cursorOf } from './watching/watcher.ts'
 export { decodeMessage, encodeMessage } from './wire/message.ts'
 export { decodeRecord, encodeRecord } from './wire/write.ts'

@@ -441,18 +441,18 @@ export interface KvStore extends KeyValueStore, AsyncDisposable {
    * you rely on a key being absent, as `ifAbsent` does.
    *
    * It resolves with `copied` once it has copied the keys of every member that it knows. If there
-   * is no other member, or none has any keys, it first waits 6 s, because a running cluster needs a
-   * few seconds to find a restarted seed. That wait lasts six probe intervals if those are longer.
-   * It then resolves with `alone` if there is still no other member.
+   * is no other member, or no key is 6 s old yet, it first waits up to 6 s, because a running
+   * cluster needs a few seconds to find a restarted seed. That wait lasts six probe intervals if
+   * those are longer. It then resolves with `alone` if there is still no other member.
    *
    * `alone` does not prove that no cluster exists: the network may be down, or the key wrong.
    * @example
    * ```ts
-   * if ((await store.ready()) === 'alone') console.log('This is the first member.')
+   * if ((await store.ready()) === 'alone') console.warn('No member answered. Keys may be missing.')
    * ```
    * @throws KvError with the code
-   * - `ERR_KV_TIMEOUT` after `timeoutMs`, for example if a member cannot be reached, or if the only
-   *   other member went away in the middle of the copy. You can call `ready` again
+   * - `ERR_KV_TIMEOUT` after `timeoutMs`, for example if a member cannot be reached, or if a member
+   *   went away in the middle of the copy, and no other has its keys. You can call `ready` again
    * - `ERR_KV_FULL` if the keys do not fit into `maxBytes`
    * - `ERR_KV_ABORTED` if the signal fires
    * - `ERR_KV_CLOSED` if the store is closed, or its member leaves or shuts down

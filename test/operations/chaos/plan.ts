@@ -58,9 +58,6 @@ function excludeEachOther(one: Step, other: Step): boolean {
   if (one.fault === other.fault) return true
   // A member that leaves has to reach the others.
   if (one.fault === 'rolling' || other.fault === 'rolling') return true
-  // A member that starts with a wrong clock uses it for expiry times until it has read the others'.
-  if (one.fault === 'clock' && other.fault !== 'pause' && other.who.includes(one.who[0]))
-    return true
   // Members that are few have no way to tell which of their clocks is right.
   if (one.fault === 'clock') return faults[other.fault].isOfNetwork === true || other.who.length > 1
   if (other.fault === 'clock') return excludeEachOther(other, one)

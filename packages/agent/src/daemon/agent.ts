@@ -194,7 +194,9 @@ export class Agent implements AgentServices, Disposable {
    * the cluster, or if no agent that answers lists it.
    */
   async dismiss(name: string): Promise<DismissedJson | undefined> {
-    if (this.list.members.some((member) => member.name === name)) return undefined
+    // A member whose keys we await may be running again without them.
+    const isAwaited = this.readiness.firstCopy.lostSources.includes(name)
+    if (!isAwaited && this.list.members.some((member) => member.name === name)) return undefined
     const wasShownHere = this.dismissHere(name)
     const answers = await askAll(this.parts.peers, dismissal, name, dismissalMs)
     if (!wasShownHere && !answers.some(([, wasShown]) => wasShown === true)) return undefined
@@ -208,8 +210,9 @@ export class Agent implements AgentServices, Disposable {
    * Removes a failed or absent member from this agent's lists only. Returns whether it was listed.
    */
   private dismissHere(name: string): boolean {
+    const wasAwaited = this.readiness.firstCopy.dismiss(name)
     const wasAbsent = this.problems.absentMembers.dismiss(name)
-    if (!this.failures.dismiss(name) && !wasAbsent) return false
+    if (!this.failures.dismiss(name) && !wasAbsent) return wasAwaited
     this.saved.remove(name)
     this.diagnosis.outdate()
     return true
@@ -268,7 +271,7 @@ export class Agent implements AgentServices, Disposable {
     onSourceLost(this.store, (name) => {
       this.completeness.sourceLost()
       if (this.readiness.firstCopy.isSettled) return
-      this.readiness.firstCopy.sourceLost()
+      this.readiness.firstCopy.update()
       const text = `${name} went away before this agent had copied its keys. Keys that no other member has are missing until it returns with its data.`
       this.warn('kv-copy-interrupted', text)
     })
@@ -379,7 +382,8 @@ export class Agent implements AgentServices, Disposable {
     const isSaved = (address: string): boolean =>
       saved.some((each) => each === address || each.endsWith(`/${address}`))
     const others = this.unreachedAddresses.filter((address) => !isSaved(address))
-    return { missing: [...saved, ...new Set(others)], membersPath: data?.membersPath }
+    const { lostSources } = this.readiness.firstCopy
+    return { missing: [...saved, ...new Set(others)], lostSources, membersPath: data?.membersPath }
   }
 
   get isLeaving(): boolean {

@@ -1,5 +1,5 @@
 import { type KeyValueStore, openGoExampleStore, openNativeStore } from '@hearsay/kv'
-import { openStorageWithProgress } from '@hearsay/kv/internal'
+import { openStorageWithProgress, searchMsOf } from '@hearsay/kv/internal'
 import { Inspector, plaintextWarning } from 'hearsay/internal'
 import { addressText } from '../configuration/address.ts'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
@@ -106,7 +106,7 @@ export async function withAgent(
     const toJoin = [...new Set([...configuration.join, ...listed, ...saved])]
     agent.readiness.readyWhenCutOff = configuration.readyWhenCutOff
     agent.readiness.isJoining = toJoin.length > 0
-    if (kv !== 'none') agent.readiness.firstCopy.begin(seedGraceMs)
+    if (kv !== 'none') agent.readiness.firstCopy.begin(seedGraceMs, searchMsOf(list))
     if (store.stats().keys === 0 && !configuration.requireJoin) {
       agent.readiness.joinRefusal.begin([...configuration.join, ...listed], seedGraceMs)
     }

@@ -60,13 +60,6 @@ describe("During its initial copy of the cluster's keys, an agent", () => {
     expect([held(890), held(10), held(9_100)]).toEqual([['read', 'write'], ['write'], []])
   })
 
-  test('marks its data as incomplete if the member that it is copying from disappears, and marks it as complete after copying from another member', () => {
-    const { after, copy } = started({}, { peers: 1, peersAhead: 1 })
-    copy.sourceLost()
-    expect(after(60_000, { keys: 1 })).toBe('incomplete')
-    expect(after(250, { peers: 1 })).toBe('complete')
-  })
-
   test.each([
     ['a lone agent with keys', {}, { keys: 1 }, 'complete'],
     ['an agent whose addresses do not answer', { isSeeking: true }, { keys: 1 }, 'incomplete'],

@@ -5,6 +5,7 @@ import { checkCondition } from '../checks.ts'
 import { deprecatedStats } from '../deprecated.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
+import type { CopyProgress } from '../replica/copy-machine.ts'
 import { newCounters } from '../replica/core.ts'
 import { checkSettings, type KvSettings } from '../settings.ts'
 import { closingOnFailure } from '../storage/closing-on-failure.ts'
@@ -12,7 +13,6 @@ import type { Storage } from '../storage/storage.ts'
 import type { Entry, KvStats, KvStore, WriteOptions, WriteResult } from '../store.ts'
 import { BaseStore, type EntryPage } from '../stores/base-store.ts'
 import type { Sender } from '../stores/departure.ts'
-import type { CopyProgress } from '../stores/readiness.ts'
 import { checkExampleKey, checkOptions, checkText } from './checks.ts'
 import {
   decodeState,
@@ -103,8 +103,8 @@ class GoExampleStore extends BaseStore implements KvStore {
    * busy member could apply the delete after a later write of the key, and would lose that value
    * for good.
    */
-  deleteAbsent(): Promise<void> {
-    return Promise.resolve()
+  deleteAbsent(): Promise<boolean> {
+    return Promise.resolve(false)
   }
 
   /** Always returns undefined, because this protocol has no acknowledgements to trace. */
@@ -152,14 +152,15 @@ class GoExampleStore extends BaseStore implements KvStore {
   }
 
   /** This protocol copies keys only during a join, and from one member. */
-  protected copyProgress(): CopyProgress {
-    const { isFull, items } = this.replica
+  copyProgress(): CopyProgress {
+    const { items } = this.replica
     const others = this.spreader?.others() ?? []
     return {
       peers: others.length,
       awaited: this.hasCopied ? [] : others.map(({ name }) => name),
-      hasOlderEntries: items.size > this.ownStats.writes,
-      isFull,
+      lost: [],
+      // Entries have no stamps here, so every entry that this process did not write counts as old.
+      oldestEntryAgeMs: items.size > this.ownStats.writes ? Infinity : -Infinity,
     }
   }
 

@@ -46,6 +46,21 @@ export class Clock {
     return wallMs
   }
 
+  /** Returns the time of the clock that is furthest behind, ours included. */
+  earliestTime(at: Instant): number {
+    const [slowest = Number.POSITIVE_INFINITY] = this.others
+    return Math.min(this.time(at), at.now + slowest)
+  }
+
+  /**
+   * Whether reading more of the peers' clocks would not correct a wrong clock of ours. It takes one
+   * other clock to confirm ours, and two to outvote it.
+   */
+  isChecked(at: Instant, peers: number): boolean {
+    const read = this.others.length
+    return read >= Math.min(2, peers) || (read === 1 && this.errorMs(at) === 0)
+  }
+
   /**
    * Records when the result of `time` jumps by more than `maxSkewMs`, for example because the
    * machine's clock was set. Call this often.

@@ -205,6 +205,8 @@ export class Comparisons {
       const hadOld = ours.some((write) => write.hasValue && state.mayBeDeleted(write, time))
       current.expected.set(leaf, { sum, hadOld })
     }
+    const { history, leaves } = current
+    this.core.sources.offered(peer, { originId: answer.evidence?.originId, history, leaves })
     if (current.wantsAll) current.leaves = allLeaves()
     this.askOrEnd(current)
   }
@@ -226,6 +228,7 @@ export class Comparisons {
     for (const write of answer.writes) {
       const ours = write.isHeld || write.isOver(time) ? undefined : state.entries.get(write.key)
       if (ours !== undefined) current.ahead.add(ours)
+      if (!write.hasValue && !write.isOver(time)) this.core.sources.announced(peer, write)
     }
     current.taken += taken
     current.isWhole &&= isWhole && answer.isWhole
@@ -313,6 +316,7 @@ export class Comparisons {
     if (current.leaves.length === 0) {
       this.end(current, current.isWhole)
       this.adoptHistory(current)
+      if (current.isWhole) this.core.sources.caughtUp(current.peer)
       return
     }
     const { entries, isFull, room: free } = this.core.state

@@ -2,6 +2,7 @@ import type { KvSettings } from '../settings.ts'
 import { type KvWarning, type RefusalReason, refusalReasons } from '../store.ts'
 import { encodeMessage, type KvMessage, type MessageOf } from '../wire/message.ts'
 import { Clock } from './clock.ts'
+import { CopySources } from './copy-sources.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, SendToken } from './effects.ts'
 import type { Peers } from './peers.ts'
 import type { ReplicaState } from './state.ts'
@@ -21,6 +22,7 @@ export class ReplicaCore {
   readonly random: ReplicaRandom
   readonly counters = newCounters()
   readonly clock: Clock
+  readonly sources: CopySources
   /** The name of the local member. It is empty until the replica starts. */
   name = ''
   at: Instant = { now: 0, wallMs: 0 }
@@ -43,6 +45,7 @@ export class ReplicaCore {
     this.effects = effects
     this.random = random
     this.clock = new Clock(settings.maxSkewMs)
+    this.sources = new CopySources(state)
   }
 
   get time(): number {

@@ -78,6 +78,11 @@ export class ReplicaPeer {
     this.name = name
     this.pushed = pushed
   }
+
+  /** Whether we have caught up with this peer at least once, even if it has written more since. */
+  get isCopied(): boolean {
+    return this.isCaughtUpWith || this.wasCaughtUpWith
+  }
 }
 
 /**

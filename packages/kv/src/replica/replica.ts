@@ -4,6 +4,8 @@ import { Batches, type ReplicaBatch } from './batches.ts'
 import type { Clock } from './clock.ts'
 import { Comparisons } from './comparisons.ts'
 import { WriteConfirmations } from './confirmations.ts'
+import type { CopyProgress } from './copy-machine.ts'
+import type { CopySources } from './copy-sources.ts'
 import { type Counters, ReplicaCore, ROUND_MS, randomId } from './core.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, ReplicaTimer, SendToken } from './effects.ts'
 import { announcementOf, isNeeded, ReplicaHandover } from './handover.ts'
@@ -59,6 +61,7 @@ export class Replica {
   readonly confirmations: WriteConfirmations
   readonly pushes: Pushes
   readonly counters: Counters
+  readonly sources: CopySources
   private readonly core: ReplicaCore
   private readonly inbox: IncomingWrites
   private readonly absence: LongAbsence
@@ -88,6 +91,7 @@ export class Replica {
     this.core = new ReplicaCore(settings, this.state, this.peers, effects, random)
     this.clock = this.core.clock
     this.counters = this.core.counters
+    this.sources = this.core.sources
     this.batches = new Batches(this.core)
     this.confirmations = new WriteConfirmations(this.core)
     this.pushes = new Pushes(this.core, this.confirmations)
@@ -111,6 +115,7 @@ export class Replica {
     this.core.name = name
     this.state.self = { id: this.state.self.id, name }
     this.enter(at)
+    this.state.startedMs = this.core.time
     this.state.checkLimit()
     this.core.effects.setTimer('round', 1 + this.core.random(ROUND_MS))
     this.armDeadline(LEAST_DEADLINE_MS)
@@ -130,8 +135,20 @@ export class Replica {
     const peer = this.peers.get(name)
     if (peer === undefined) return
     this.peers.remove(name)
+    this.sources.gone(peer)
     this.comparisons.abandon(peer)
     this.handovers.get(peer)?.end(false)
+  }
+
+  copyProgress(at: Instant): CopyProgress {
+    const { clock, peers, sources, state } = this
+    return {
+      peers: peers.all.length,
+      awaited: peers.all.filter((peer) => sources.awaits(peer)).map(({ name }) => name),
+      lost: sources.lostNames,
+      // A new entry from a member whose clock is behind must not look old.
+      oldestEntryAgeMs: clock.earliestTime(at) - state.oldestForeignMs,
+    }
   }
 
   /** Transfers all current entries to a member. A `handover` event reports the outcome. */

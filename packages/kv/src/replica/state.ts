@@ -14,6 +14,11 @@ import { MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from '.
  * stamp.
  */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
+/**
+ * A clock that shows a time before this code was released is wrong, so it is no evidence against a
+ * stamp. A machine without a battery clock boots in 1970.
+ */
+const RELEASED_MS = 1_798_761_600_000 // 2027-01-01
 
 /**
  * Deleting a key that this member does not have still leaves a tombstone. Such deletes by operators
@@ -103,6 +108,10 @@ export class ReplicaState {
    * latest timestamp among the stored entries.
    */
   caughtUpAt = 0
+  /** When this process began to replicate. */
+  startedMs = Infinity
+  /** The earliest stamp among the writes that have come from the disk or from other members. */
+  oldestForeignMs = Infinity
   /**
    * The size of the entries, without the keys that have a separate budget (`MemoryLimit.reserve`).
    */
@@ -228,10 +237,6 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
-    // Deletes of keys that this member did not have are called blind, and their room is limited
-    // (`BLIND_SHARE`). The storage does not record whether a delete was blind, so assume that it
-    // was.
-    write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
     // If this entry has expired, raise `discardedUntil` to its expiry time. The stored
@@ -443,6 +448,7 @@ export class ReplicaState {
    */
   private own(write: Write): void {
     write.keepValue()
+    this.oldestForeignMs = Math.min(this.oldestForeignMs, write.ms)
     const { origin } = write
     const known = this.origins.get(origin.id)
     if (known?.name === origin.name) write.origin = known
@@ -492,9 +498,7 @@ export class ReplicaState {
     const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
     this.entries.add(write, current)
-    // A delete is "blind" if it removed no value. A repeated delete inherits that flag from the
-    // delete that it replaces.
-    write.isBlind = write.isDelete && (current?.isDelete === true ? current.isBlind : !wasListed)
+    write.isBlind = write.isDelete && this.isBlind(write, current)
     this.hold(write, time)
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
     if (!wasListed && write.hasValue) this.keys?.add(write.key)
@@ -502,6 +506,16 @@ export class ReplicaState {
     this.checkRoom()
     if (write.hasValue) this.listener.changed('put', write, !wasListed)
     else if (wasListed) this.listener.changed('delete', write)
+  }
+
+  /**
+   * Whether a delete is known to have removed no value, and so counts against `BLIND_SHARE`. A
+   * delete from before our start may have removed a value that we never saw. A repeated delete
+   * inherits the answer from the delete that it replaces.
+   */
+  private isBlind(write: Write, current: Write | undefined): boolean {
+    if (current?.isDelete === true) return current.isBlind
+    return current?.hasValue !== true && (write.origin === this.self || write.ms >= this.startedMs)
   }
 
   private hold(write: Write, time: number): void {
@@ -605,5 +619,5 @@ function stampAfter(floor: Stamp | undefined, time: number): Stamp {
 }
 
 function isTooFarAhead(stamp: Stamp, time: number): boolean {
-  return stamp.ms > time + FURTHEST_AHEAD_MS
+  return stamp.ms > Math.max(time, RELEASED_MS) + FURTHEST_AHEAD_MS
 }

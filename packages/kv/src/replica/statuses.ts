@@ -94,6 +94,7 @@ export class Statuses {
       // right after a comparison with another peer. A new member needs this peer's history at once,
       // because the peer may be about to leave.
       peer.isCaughtUpWith = true
+      this.core.sources.caughtUp(peer)
       if (status.sum !== 0) state.caughtUpAt = this.core.time
       return
     }
@@ -101,8 +102,10 @@ export class Statuses {
     if (peer.differences > 1 || !peer.isCaughtUpWith) this.comparisons.begin(peer)
   }
 
-  private isInDoubt({ differences, isCaughtUpWith, nextComparisonAt }: ReplicaPeer): boolean {
-    return (differences === 1 || !isCaughtUpWith) && this.core.at.now >= nextComparisonAt
+  private isInDoubt(peer: ReplicaPeer): boolean {
+    const { at, sources } = this.core
+    if (at.now < peer.nextComparisonAt) return false
+    return peer.differences === 1 || !peer.isCaughtUpWith || sources.isUntried(peer)
   }
 
   private sendStatus(peer: ReplicaPeer, wantsAnswer: boolean, answerTo = 0): void {

@@ -3,6 +3,7 @@ import { checkPrefix, checkRange, valueBytes } from '../checks.ts'
 import type { Saver } from '../driver/saver.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
+import type { CopyProgress } from '../replica/copy-machine.ts'
 import type {
   Entry,
   KeyPage,
@@ -21,7 +22,7 @@ import type {
 import type { Listeners } from '../watching/listeners.ts'
 import { Watcher } from '../watching/watcher.ts'
 import { Departure, type Sender } from './departure.ts'
-import { type CopyProgress, Readiness } from './readiness.ts'
+import { Readiness } from './readiness.ts'
 
 export interface EntryPage {
   readonly entries: Entry[]
@@ -34,13 +35,17 @@ export interface EntryPage {
  * Each such delete leaves a tombstone, so many of them could fill the store. The native store
  * therefore limits the space for these tombstones. While that space is used up, it skips the delete
  * and emits a warning. In the Go example's store, the call does nothing.
+ * @returns whether the delete was recorded
+ * @throws KvError ERR_KV_FULL or ERR_KV_STORAGE instead of skipping a delete that asks for `acks`
  */
 export async function deleteAbsent(
   store: KeyValueStore,
   key: string,
   options: WriteOptions = {},
-): Promise<void> {
-  await (store instanceof BaseStore ? store.deleteAbsent(key, options) : store.delete(key, options))
+): Promise<boolean> {
+  if (store instanceof BaseStore) return await store.deleteAbsent(key, options)
+  await store.delete(key, options)
+  return true
 }
 
 /**
@@ -79,6 +84,7 @@ export abstract class BaseStore implements AsyncDisposable {
       })
       this.readiness = new Readiness(list, {
         progress: () => this.copyProgress(),
+        isFull: () => this.stats().full,
         checkOpen: () => this.checkOpen(),
       })
     })
@@ -102,7 +108,11 @@ export abstract class BaseStore implements AsyncDisposable {
     return this.counted(() => this.write(key, undefined, options))
   }
 
-  abstract deleteAbsent(key: string, options: WriteOptions): Promise<void>
+  abstract deleteAbsent(key: string, options: WriteOptions): Promise<boolean>
+
+  abstract stats(): KvStats
+
+  abstract copyProgress(): CopyProgress
 
   list({ prefix = '', limit = 100, after }: ListOptions = {}): KeyPage {
     checkPrefix(prefix)
@@ -194,8 +204,6 @@ export abstract class BaseStore implements AsyncDisposable {
   }
 
   protected abstract connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender>
-
-  protected abstract copyProgress(): CopyProgress
 
   /** Stops replicating and closes the storage. It runs after the last writes were handed over. */
   protected abstract stop(): Promise<void>

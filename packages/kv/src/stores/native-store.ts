@@ -14,9 +14,9 @@ import { AckWaiters } from '../driver/ack-waiters.ts'
 import { ReplicaDriver } from '../driver/replica-driver.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
+import type { CopyProgress } from '../replica/copy-machine.ts'
 import type { ReplicaEvent } from '../replica/effects.ts'
 import type { KeyIndex } from '../replica/key-index.ts'
-import type { ReplicaPeer } from '../replica/peers.ts'
 import type { Replica } from '../replica/replica.ts'
 import { versionText, type Write } from '../replica/write.ts'
 import { checkSettings, type KvSettings } from '../settings.ts'
@@ -37,7 +37,6 @@ import { attach } from './attachment.ts'
 import { BaseStore, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
-import type { CopyProgress } from './readiness.ts'
 import { UnreadableMembers } from './unreadable-members.ts'
 
 /** The options of `openNativeStore`. */
@@ -115,18 +114,15 @@ export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Pro
 /** Whether the store has caught up with each of its current peers at least once. */
 export function hasCopiedPeers(store: KeyValueStore): boolean {
   const peers = store instanceof NativeStore ? store.driver.replica.peers.all : []
-  return peers.every(isCopied)
+  return peers.every(({ isCopied }) => isCopied)
 }
-
-/** Whether we have caught up with this peer at least once, even if it has written more since. */
-const isCopied = (peer: ReplicaPeer): boolean => peer.isCaughtUpWith || peer.wasCaughtUpWith
 
 /**
  * Sets a callback for possibly lost keys. It is called when a member goes away before this store
  * has finished copying from it.
  */
 export function onSourceLost(store: KeyValueStore, listener: (member: string) => void): void {
-  if (store instanceof NativeStore) store.onSourceLost = listener
+  if (store instanceof NativeStore) store.driver.onSourceLost = listener
 }
 
 /**
@@ -139,16 +135,9 @@ export class NativeStore extends BaseStore implements KvStore {
   readonly wire = 'native'
   readonly delegate: Delegate = {}
   readonly driver: ReplicaDriver
-  onSourceLost: ((member: string) => void) | undefined
   private readonly replica: Replica
   private readonly ackWaiters: AckWaiters
   private unreadable: UnreadableMembers | undefined
-  /**
-   * The last member that went away while we were copying its keys. `ready` treats its keys as still
-   * missing until we have completed a copy from some peer (`hasCopied`).
-   */
-  private lostSource: string | undefined
-  private hasCopied = false
   private detach: (() => Promise<void>) | undefined
 
   static {
@@ -165,10 +154,6 @@ export class NativeStore extends BaseStore implements KvStore {
       onEvent: (event) => this.onEvent(event),
       refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),
     })
-    driver.onSourceLost = (member) => {
-      this.lostSource = member
-      this.onSourceLost?.(member)
-    }
     if (driver.damage !== undefined) this.listeners.warn('damaged', driver.damage)
   }
 
@@ -196,16 +181,24 @@ export class NativeStore extends BaseStore implements KvStore {
     )
   }
 
-  async deleteAbsent(key: string, options: WriteOptions): Promise<void> {
+  async deleteAbsent(key: string, options: WriteOptions): Promise<boolean> {
+    const wantsAcks = (options.acks ?? 0) > 0
+    if (!this.replica.admitsDelete(key)) {
+      if (!wantsAcks) return false
+      const text = `This member does not have "${key}", and has no room to record more deletes of such keys. Nothing was changed.`
+      throw new KvError('ERR_KV_FULL', text, { key })
+    }
     try {
-      if (this.replica.admitsDelete(key)) await this.delete(key, options)
+      await this.delete(key, options)
+      return true
     } catch (error) {
-      if (!(error instanceof KvError && error.code === 'ERR_KV_STORAGE')) throw error
+      if (wantsAcks || !(error instanceof KvError && error.code === 'ERR_KV_STORAGE')) throw error
       this.listeners.warn(
         'delete-ignored',
         `The delete of ${JSON.stringify(key)} was ignored: this member does not have the key, and ` +
           'its disk refuses writes. If another member has the key, delete it there.',
       )
+      return false
     }
   }
 
@@ -250,18 +243,8 @@ export class NativeStore extends BaseStore implements KvStore {
     }
   }
 
-  protected copyProgress(): CopyProgress {
-    const { peers, state } = this.replica
-    const allPeers = peers.all
-    const awaited = allPeers.filter((peer) => !isCopied(peer)).map(({ name }) => name)
-    const hasOlderEntries = state.entries.size > this.ownStats.writes
-    if (awaited.length === 0) {
-      this.hasCopied ||= allPeers.length > 0 && hasOlderEntries
-      // A member went away while we were copying its keys, and we have not completed a copy from
-      // any other member. So its keys are still missing.
-      if (!this.hasCopied && this.lostSource !== undefined) awaited.push(this.lostSource)
-    }
-    return { peers: allPeers.length, awaited, hasOlderEntries, isFull: state.isFull }
+  copyProgress(): CopyProgress {
+    return this.replica.copyProgress(this.driver.instant())
   }
 
   protected async stop(): Promise<void> {

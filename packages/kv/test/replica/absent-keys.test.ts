@@ -18,17 +18,33 @@ function flood(node, prefix: string): number {
   return keysOf(prefix, 100).filter(admits).length
 }
 
-it('the limit on tombstones for keys that never existed applies across members and restarts, until those tombstones expire', () => {
+it('the limit on tombstones for keys that never existed applies across members, until those tombstones expire', () => {
   const { world, one, two } = pair()
   expect(flood(one, 'a')).toBe(32)
   world.run(500)
   expect(flood(two, 'b')).toBe(0)
-  two.crash()
-  two.restart()
-  expect(flood(two, 'b')).toBe(0)
   world.run(10_000)
   expect(flood(two, 'b')).toBe(32)
 })
+
+it.each([
+  ['its disk', true],
+  ['a peer', false],
+])(
+  'deletes from before its start do not count at a member that gets them from %s',
+  (_, hasDisk) => {
+    const world = new World(1, { maxBytes })
+    const [one, two] = world.cluster(2, () => hasDisk)
+    for (const key of keysOf('real', 64)) {
+      for (const value of [Buffer.from('v'), undefined]) one.write(key, value)
+    }
+    world.run(500)
+    two.crash()
+    two.restart()
+    world.run(500)
+    expect(flood(two, 'a')).toBe(28)
+  },
+)
 
 it('a replica that has reached its limit on deletes of nonexistent keys accepts repeats of those deletes, but refuses new ones', () => {
   const { one } = pair()

@@ -43,6 +43,7 @@ describe.each(stores)('ready() of the %s store', (_, open) => {
     const [seed, other] = [await start(1, open()), await start(2, open())]
     await other.join(1)
     await cluster.finish(other.store.put('timeout', 'set by the operator'))
+    await cluster.elapse(6_000)
     await seed.stop()
     const restarted = await start(1, open())
     await restarted.join(1)

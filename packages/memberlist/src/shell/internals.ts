@@ -5,7 +5,7 @@ import type { JoinOutcome, JoinResult } from './join/join.ts'
 import type { FormerMember } from './join/join-rule.ts'
 import type { Joiner } from './join/joiner.ts'
 import { findMismatch, type Mismatch } from './join/mismatch.ts'
-import type { SavedBy } from './join/seeds.ts'
+import { type SavedBy, SEED_INTERVAL_MS } from './join/seeds.ts'
 import type { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { Messages } from './messaging/messages.ts'
@@ -32,6 +32,8 @@ export interface MemberlistInternals {
   readonly isCertificateExpired: boolean
   /** Whether a call of `join` is still running. Retries in the background do not count. */
   readonly isJoining: boolean
+  /** The longest interval at which members try the address of a seed that they expect to restart. */
+  readonly seedIntervalMs: number
   /** Whether this member has left or was shut down. */
   readonly hasStopped: boolean
   /** Resolves join addresses to endpoints, which is the first step of `join`. Never rejects. */
@@ -121,6 +123,7 @@ export function createInternals(
     get isJoining() {
       return hasRunningJoin()
     },
+    seedIntervalMs: SEED_INTERVAL_MS,
     get hasStopped() {
       return leaving.hasLeft || node.isClosed
     },

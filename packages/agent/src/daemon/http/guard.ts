@@ -126,7 +126,7 @@ const allowed = {
 }
 const exposed = {
   'access-control-expose-headers':
-    'etag, retry-after, location, hearsay-origin, hearsay-modified-at, hearsay-expires-at, hearsay-incomplete',
+    'etag, retry-after, location, hearsay-origin, hearsay-modified-at, hearsay-expires-at, hearsay-incomplete, hearsay-delete-ignored',
 }
 
 /** Implements CORS for the origins that the operator listed with `--cors-origin`. */

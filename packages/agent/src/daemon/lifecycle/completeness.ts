@@ -67,7 +67,8 @@ export class Completeness implements Disposable {
     if (refused.full > this.refusals) return 'full'
     if (store.unreadableMembers?.length) return 'unreadable'
     if (loss !== 'none') return loss === 'damaged' ? 'damaged' : 'full'
-    const isSurvivor = this.wasLast && peers === 0 && !copy.hasLostSource
+    if (copy.phase === 'interrupted') return 'interrupted'
+    const isSurvivor = this.wasLast && peers === 0
     if (copy.state === 'complete' || isSurvivor) return undefined
     return peers === 0 ? 'alone' : 'behind'
   }

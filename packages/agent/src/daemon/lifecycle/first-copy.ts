@@ -1,21 +1,28 @@
 import type { KeyValueStore } from '@hearsay/kv'
+import { CopyMachine, type CopyPhase, type CopyView, copyViewOf } from '@hearsay/kv/internal'
 import { httpLimits } from '../../contract/limits.ts'
 
 const POLL_MS = 20
 const LATE_POLL_MS = 250
 
 /**
- * The progress of a starting agent in copying the other members' keys.
+ * How a starting agent treats plain reads and deletes.
  * - `awaited`: keys may be arriving, and requests wait for them.
  * - `stored`: no member has answered so far. Reads are served from the keys that were loaded from
  *   disk, but writes still wait.
  * - `incomplete`: keys may be missing, but requests do not wait.
  * - `complete`: there is no sign of missing keys.
- *
- * Only requests that depend on existing keys wait. Unconditional puts and imports do not.
  */
 type CopyState = 'awaited' | 'stored' | 'incomplete' | 'complete'
-type RequestKind = 'read' | 'write'
+
+/**
+ * The reasons for which a request may have to wait.
+ * - `read` and `write`: its result depends on existing keys.
+ * - `absence`: it would destroy data if it took a missing key for one that does not exist. So it
+ *   also waits until a running cluster has had time to find this agent.
+ * - `expiry`: it has a time to live, which a wrong clock could end at once.
+ */
+export type RequestKind = 'read' | 'write' | 'absence' | 'expiry'
 
 interface Search {
   readonly isJoining: boolean
@@ -23,8 +30,8 @@ interface Search {
 }
 
 /**
- * Tracks whether a starting agent has copied the keys of the other members, and makes requests wait
- * for that. This happens only once after each start.
+ * Makes requests wait while a starting agent copies the keys of the other members. `CopyMachine`
+ * decides when the copy is complete. This happens only once after each start.
  */
 export class FirstCopy implements Disposable {
   /**
@@ -33,8 +40,12 @@ export class FirstCopy implements Disposable {
   state: CopyState = 'complete'
   /** True once `state` is final. Members that appear later do not make requests wait again. */
   isSettled = true
-  hasLostSource = false
-  private readonly store: Pick<KeyValueStore, 'stats'>
+  phase: CopyPhase = 'alone'
+  private machine = new CopyMachine(0)
+  private awaitsClocks = false
+  private awaitsSearch = false
+  private readonly store: KeyValueStore
+  private readonly view: CopyView
   private readonly search: Search
   private readonly waiting = new Map<() => void, RequestKind>()
   private waitsUntil = 0
@@ -42,7 +53,8 @@ export class FirstCopy implements Disposable {
   private beganEmpty = true
   private timer: NodeJS.Timeout | undefined
 
-  constructor(store: Pick<KeyValueStore, 'stats'>, search: Search) {
+  constructor(store: KeyValueStore, search: Search) {
+    this.view = copyViewOf(store)
     this.store = store
     this.search = search
   }
@@ -51,13 +63,18 @@ export class FirstCopy implements Disposable {
    * Starts delaying requests until the other members' keys have been copied.
    * @param graceMs how long to wait for a first peer. With an empty store, requests wait this long
    * even if the agent is not joining. With keys from disk, reads wait at most this long for a peer
+   * @param searchMs how long a running cluster may need to find this agent
    */
-  begin(graceMs: number): void {
+  begin(graceMs: number, searchMs = graceMs): void {
     const now = performance.now()
     this.isSettled = false
     this.waitsUntil = now + httpLimits.firstCopyMs
     this.graceUntil = now + graceMs
     this.beganEmpty = this.store.stats().keys === 0
+    // An agent saves its peers beside its keys. So an agent that has keys, and no address to join,
+    // has no cluster to wait for.
+    this.machine = new CopyMachine(this.beganEmpty || this.search.isJoining ? searchMs : 0)
+    this.awaitsClocks = true
     this.update()
   }
 
@@ -71,14 +88,27 @@ export class FirstCopy implements Disposable {
     return performance.now() < this.graceUntil && this.store.stats().peers === 0
   }
 
-  /** Records that a member went away before its keys were copied. */
-  sourceLost(): void {
-    this.hasLostSource = true
+  /** Whether no request will ever have to wait or be marked again. */
+  get isOver(): boolean {
+    return this.isSettled && !this.awaitsClocks && this.state === 'complete'
+  }
+
+  /** The members that went away during the copy, with keys that no peer has. */
+  get lostSources(): readonly string[] {
+    return this.phase === 'interrupted' ? this.view.progress().lost : []
+  }
+
+  /** Gives up on the keys of a lost source. Returns whether the agent was waiting for them. */
+  dismiss(member: string): boolean {
+    if (this.isSettled || !this.view.dismiss(member)) return false
     this.update()
+    return true
   }
 
   holds(kind: RequestKind): boolean {
-    return this.state === 'awaited' || (this.state === 'stored' && kind === 'write')
+    if (kind === 'expiry') return this.awaitsClocks
+    if (kind === 'absence' && this.awaitsSearch) return true
+    return this.state === 'awaited' || (this.state === 'stored' && kind !== 'read')
   }
 
   /**
@@ -96,38 +126,51 @@ export class FirstCopy implements Disposable {
   }
 
   readonly update = (): void => {
-    if (this.isSettled) return
     clearTimeout(this.timer)
-    const { full, peers, peersAhead } = this.store.stats()
-    const { isJoining, isSeeking } = this.search
     const isLate = performance.now() >= this.waitsUntil
-    if (peersAhead > 0 || (peers === 0 && (isJoining || this.expectsCallers))) {
-      const servesStored = peers === 0 && !this.beganEmpty && performance.now() >= this.graceUntil
-      // Stop delaying requests once the time is up, or if the store is full and so cannot catch up.
-      if (isLate || full) this.enter('incomplete')
-      else this.enter(servesStored ? 'stored' : 'awaited')
-    } else if (peers === 0 && (isSeeking || this.hasLostSource)) this.enter('incomplete')
-    else {
-      this.enter('complete')
-      // The state is final once the agent has caught up with a peer. It is also final if
-      // `firstCopyMs` has passed, and the agent neither has a peer nor is looking for one. The
-      // agent is then the cluster's first member, and members that join later must not delay its
-      // requests.
-      this.isSettled = peers > 0 || isLate
-    }
-    if (this.isSettled) return
-    this.timer = setTimeout(this.update, this.holds('write') ? POLL_MS : LATE_POLL_MS).unref()
+    if (!this.isSettled) this.followCopy(isLate)
+    this.awaitsClocks &&= !isLate && (this.isJoiningAlone || !this.view.isClockChecked())
+    this.release()
+    if (this.isSettled && !this.awaitsClocks) return
+    const isHolding = this.holds('absence') || this.awaitsClocks
+    this.timer = setTimeout(this.update, isHolding ? POLL_MS : LATE_POLL_MS).unref()
   };
 
   [Symbol.dispose](): void {
     clearTimeout(this.timer)
     this.isSettled = true
-    if (this.holds('write')) this.enter('incomplete')
+    if (this.holds('absence')) this.state = 'incomplete'
+    this.awaitsSearch = false
+    this.awaitsClocks = false
+    this.release()
   }
 
-  private enter(state: CopyState): void {
-    this.state = state
-    if (state === 'awaited') return
+  private get isJoiningAlone(): boolean {
+    return this.search.isJoining && this.store.stats().peers === 0
+  }
+
+  private followCopy(isLate: boolean): void {
+    const now = performance.now()
+    const { full, peers } = this.store.stats()
+    const phase = this.machine.update(now, this.view.progress(), this.search.isJoining)
+    this.phase = phase
+    this.awaitsSearch = phase === 'searching' || (phase === 'joining' && !isLate)
+    if (phase === 'copying' || this.isJoiningAlone || this.expectsCallers) {
+      const servesStored = peers === 0 && !this.beganEmpty && now >= this.graceUntil
+      // Stop delaying requests once the time is up, or if the store is full and so cannot catch up.
+      if (isLate || full) this.state = 'incomplete'
+      else this.state = servesStored ? 'stored' : 'awaited'
+    } else if (phase === 'interrupted' || (peers === 0 && this.search.isSeeking)) {
+      this.state = 'incomplete'
+    } else {
+      this.state = 'complete'
+      // An agent that is still alone after `firstCopyMs` is the cluster's first member. Members
+      // that join later must not delay its requests.
+      this.isSettled = phase === 'copied' || (phase === 'alone' && isLate)
+    }
+  }
+
+  private release(): void {
     for (const [resolve, kind] of this.waiting) {
       if (this.holds(kind)) continue
       this.waiting.delete(resolve)

@@ -1,7 +1,7 @@
 // Why an agent may lack keys, and what to tell its operator.
 import { namesText } from '../../output/names-text.ts'
 
-export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'unreadable'
+export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'interrupted' | 'unreadable'
 
 export interface MissingPeers {
   /**
@@ -9,6 +9,8 @@ export interface MissingPeers {
    * followed by any other addresses that the latest join failed to reach.
    */
   readonly missing: readonly string[]
+  /** The members that went away while this agent was copying their keys. */
+  readonly lostSources: readonly string[]
   readonly membersPath: string | undefined
 }
 
@@ -18,13 +20,21 @@ const reasons: Record<Lack, string> = {
   behind: 'it has not caught up with the other members',
   damaged: 'its files were damaged',
   full: 'its store had no room for some keys',
+  interrupted: 'it has not copied the keys of a member that went away',
   unreadable: 'it cannot read the keys of some members',
+}
+
+export function lostSourceRemedy(names: readonly string[]): string {
+  return `Bring back ${namesText(names)} with the data. If that data is gone for good, run \`hearsay forget ${names[0]}\`, and import a backup.`
 }
 
 export function explainLack(
   lack: Lack,
-  { missing, membersPath }: MissingPeers,
+  { missing, lostSources, membersPath }: MissingPeers,
 ): { incomplete: string; remedy?: string } {
+  if (lack === 'interrupted' && lostSources.length > 0) {
+    return { incomplete: reasons[lack], remedy: lostSourceRemedy(lostSources) }
+  }
   if (lack !== 'alone') return { incomplete: reasons[lack] }
   const steps =
     membersPath === undefined

@@ -14,7 +14,7 @@ import type { JoinOutcome, Target } from './join.ts'
  */
 const AWAITED_MS = 600_000
 /** The interval between attempts to join a seed that is expected to restart. */
-const INTERVAL_MS = 2_000
+export const SEED_INTERVAL_MS = 2_000
 /**
  * Most restarts take less than this time. For this long after a seed's member has failed or left,
  * the retry interval is `SOON_INTERVAL_MS`, so that the cluster reaches the new process soon after
@@ -195,7 +195,7 @@ export class Seeds {
 
   /** How long to wait before we try again to join the seeds that are expected to restart. */
   get intervalMs(): number {
-    return this.vacantWithin(SOON_MS).length > 0 ? SOON_INTERVAL_MS : INTERVAL_MS
+    return this.vacantWithin(SOON_MS).length > 0 ? SOON_INTERVAL_MS : SEED_INTERVAL_MS
   }
 
   isAwaited(endpoint: Endpoint): boolean {

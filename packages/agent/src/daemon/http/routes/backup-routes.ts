@@ -27,7 +27,7 @@ const contentType = 'application/x-ndjson'
  * of short requests, so it interleaves with other requests and stays within the usual limits.
  */
 export function backupRoutes(agent: AgentServices): Route[] {
-  return afterFirstCopy(agent.readiness.firstCopy, [
+  return afterFirstCopy(agent, [
     route({
       call: 'GET /v1/export',
       summary: 'A page of keys on this member, with their values',

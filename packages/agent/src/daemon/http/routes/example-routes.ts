@@ -1,5 +1,6 @@
 import { type KeyValueStore, KvError } from '@hearsay/kv'
 import { deleteAbsent, getPacked, type PackedEntry } from '@hearsay/kv/internal'
+import { deleteIgnoredHeader } from '../../../contract/ignored-delete.ts'
 import { exampleAddQuery, exampleReadQuery } from '../../../contract/kv-schemas.ts'
 import { type Route, route } from '../routing/route.ts'
 import { Reply, valueReply } from '../server/reply.ts'
@@ -9,6 +10,7 @@ import { checkNotLeaving } from './kv-routes.ts'
 
 const nothing = { description: 'Done. The body is empty', contentType: null }
 const empty = new Reply('', { 'cache-control': 'no-store' })
+const ignored = new Reply('', { ...empty.headers, [deleteIgnoredHeader]: 'true' })
 /**
  * Values are always sent as plain text. The Go example lets its server guess the content type, but
  * a browser could then render a stored value as a web page with the agent's origin.
@@ -22,7 +24,7 @@ const textHeaders = { ...empty.headers, 'content-type': 'text/plain; charset=utf
  */
 export function exampleRoutes(agent: AgentServices): Route[] {
   const { store } = agent
-  return afterFirstCopy(agent.readiness.firstCopy, [
+  return afterFirstCopy(agent, [
     route({
       call: 'GET /add',
       summary: 'Write a key, as in the Go example',
@@ -53,7 +55,13 @@ export function exampleRoutes(agent: AgentServices): Route[] {
       summary: 'Delete a key, as in the Go example',
       writes: true,
       query: exampleReadQuery,
-      answer: nothing,
+      answer: {
+        ...nothing,
+        headers: {
+          'Hearsay-Delete-Ignored':
+            'Set if this member lacks the key, and has not recorded the delete',
+        },
+      },
       handle: async ({ client, query: { key = '' } }) => {
         checkNotLeaving(agent)
         const entry = entryOf(store, key)
@@ -61,8 +69,7 @@ export function exampleRoutes(agent: AgentServices): Route[] {
         if (entry === null) return empty
         const deleting = entry === undefined ? deleteAbsent(store, key) : store.delete(key)
         client.tookEffect()
-        await deleting
-        return empty
+        return (await deleting) === false ? ignored : empty
       },
     }),
   ])

@@ -1,8 +1,9 @@
 import { incompleteHeader } from '../../../contract/incomplete-header.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
-import type { FirstCopy } from '../../lifecycle/first-copy.ts'
+import type { RequestKind } from '../../lifecycle/first-copy.ts'
+import { lostSourceRemedy } from '../../lifecycle/lack.ts'
 import type { Replied, Route } from '../routing/route.ts'
-import type { RequestHead } from '../server/exchange.ts'
+import type { HttpExchange, RequestHead } from '../server/exchange.ts'
 import { problemOf } from '../server/problem-reply.ts'
 import { Reply, StreamReply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
@@ -15,12 +16,14 @@ const incomplete = { [incompleteHeader]: 'true' }
  * be reported as missing. A response that is sent before the copy is complete gets the header
  * `Hearsay-Incomplete`.
  */
-export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route[] {
+export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): Route[] {
+  const copy = agent.readiness.firstCopy
   return routes.map((route) => {
     const early = async (...input: Parameters<Route['run']>): Promise<Replied> => {
-      const [exchange] = input
-      const kind = route.method === 'GET' && route.writes !== true ? 'read' : 'write'
-      if (copy.holds(kind) && readsStore(route, exchange)) await copy.wait(kind, exchange.gone)
+      const [exchange, { key }] = input
+      if (copy.holds('expiry') && hasTtl(exchange)) await copy.wait('expiry', exchange.gone)
+      const kind = kindOf(route, exchange, () => hasKey(agent, key))
+      if (kind !== undefined && copy.holds(kind)) await copy.wait(kind, exchange.gone)
       if (copy.state === 'complete') return await route.run(...input)
       try {
         return markedReply(await route.run(...input))
@@ -29,31 +32,70 @@ export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route
       }
     }
     const run: Route['run'] = (exchange, parameters, room) =>
-      copy.state === 'complete'
-        ? route.run(exchange, parameters, room)
-        : early(exchange, parameters, room)
+      copy.isOver ? route.run(exchange, parameters, room) : early(exchange, parameters, room)
     return { ...route, run }
   })
 }
 
 /**
- * Whether the result of the request depends on the existing keys. That is true for reads, deletes
- * and conditional puts, but not for unconditional puts and imports.
+ * Returns how the result of the request depends on the existing keys, or undefined for
+ * unconditional puts and imports.
  */
-function readsStore({ method, path }: Route, head: RequestHead): boolean {
-  return method === 'PUT' ? isConditional(head) : path !== '/add' && path !== '/v1/import'
+function kindOf(
+  route: Route,
+  head: RequestHead,
+  isKeyHere: () => boolean,
+): RequestKind | undefined {
+  const { method, path, writes } = route
+  if (path === '/add' || path === '/v1/import') return undefined
+  if (path === '/v1/export') return 'absence'
+  if (method === 'GET') return writes === true ? 'write' : 'read'
+  if (isConditional(head)) return isKeyHere() ? 'write' : 'absence'
+  return method === 'PUT' ? undefined : 'write'
+}
+
+function hasTtl({ method, search }: HttpExchange): boolean {
+  return method === 'PUT' && new URLSearchParams(search).has('ttl')
+}
+
+/** The route has not validated the key yet, and `get` throws for an invalid one. */
+function hasKey({ store }: AgentServices, key = ''): boolean {
+  try {
+    return store.get(key) !== undefined
+  } catch {
+    return false
+  }
 }
 
 export function isConditional(head: Pick<RequestHead, 'header'>): boolean {
   return (head.header('if-match') ?? head.header('if-none-match')) !== undefined
 }
 
-/** Refuses a write whose outcome depends on a key that may still be on its way from another member. */
-export function checkCopied({ readiness, store }: AgentServices): void {
-  if (readiness.firstCopy.state === 'complete' || store.stats().peersAhead === 0) return
+/** Refuses the delete of a missing key, if that key may still be on its way from a peer. */
+export function checkCopied({ readiness: { firstCopy } }: AgentServices): void {
+  if (firstCopy.isSettled) return
+  firstCopy.update()
+  if (firstCopy.phase === 'copying') throw notCopied()
+}
+
+/** Refuses a conditional write, if the other members may know better whether the condition holds. */
+export function checkDecidable({ readiness, store }: AgentServices, key: string): void {
+  const { firstCopy } = readiness
+  if (firstCopy.isSettled) return
+  firstCopy.update()
+  const { phase } = firstCopy
+  if (store.get(key) !== undefined) {
+    // A full store cannot finish its copy, so it checks the condition against its own version.
+    if (phase === 'copying' && !store.stats().full) throw notCopied()
+  } else if (phase === 'interrupted') throw notCopied(lostSourceRemedy(firstCopy.lostSources))
+  else if (phase === 'copying' || phase === 'searching') throw notCopied()
+}
+
+function notCopied(
+  hint = 'Try again, or ask another agent. If this store is full, raise --kv-max-bytes.',
+): HttpProblem {
   const text = 'This member has not copied all keys of the others yet. Nothing was changed.'
-  const hint = 'Try again, or ask another agent. If this store is full, raise --kv-max-bytes.'
-  throw new HttpProblem('ERR_KV_OVERLOAD', text, { hint, headers: { 'retry-after': '1' } })
+  return new HttpProblem('ERR_KV_OVERLOAD', text, { hint, headers: { 'retry-after': '1' } })
 }
 
 function markedReply(reply: Replied): Replied {

@@ -1,5 +1,6 @@
 import { type EntryHead, KvError, kvLimits, type WriteOptions, type WriteResult } from '@hearsay/kv'
 import { deleteAbsent } from '@hearsay/kv/internal'
+import { deleteIgnoredHeader, deleteIgnoredText } from '../../../contract/ignored-delete.ts'
 import {
   type KvEntryJson,
   type KvListJson,
@@ -19,7 +20,7 @@ import { free } from '../server/body.ts'
 import { EventStreams } from '../server/event-streams.ts'
 import { entityTag, jsonReply, type Reply, type StreamReply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
-import { afterFirstCopy, checkCopied, isConditional } from './first-copy-gate.ts'
+import { afterFirstCopy, checkCopied, checkDecidable, isConditional } from './first-copy-gate.ts'
 import { readAnswer, unknownKey, watchStream, writeConditions } from './kv-read.ts'
 import { checkMapWrite } from './map-guard.ts'
 
@@ -57,7 +58,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
     maxReaders: httpLimits.watchers,
     warn: (text) => agent.log.warn(text),
   })
-  return afterFirstCopy(agent.readiness.firstCopy, [
+  return afterFirstCopy(agent, [
     route({
       call: 'GET /v1/kv/{key...}',
       summary: 'The value of a key on this member; ETag is its version',
@@ -128,7 +129,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
       headers: ifMatch,
       answer: writeAnswer,
       problems: {
-        404: 'There was no such key on this member; without a condition, an earlier write that is still on its way is deleted',
+        404: 'There was no such key on this member; without a condition, an earlier write that is still on its way is deleted, unless the answer has the header Hearsay-Delete-Ignored',
         ...writeProblems,
       },
       handle: async (input) => {
@@ -139,11 +140,12 @@ export function kvRoutes(agent: AgentServices): Route[] {
           if (!isConditional(input.client)) {
             const deleting = deleteAbsent(store, key, options)
             input.client.tookEffect()
-            await deleting.catch((error: unknown) => {
+            const isRecorded = await deleting.catch((error: unknown) => {
               if (!(error instanceof KvError && error.code === 'ERR_KV_ACKS')) throw error
               const text = `${unknownKey(key).message} The delete is replicating, but too few members confirmed it in time.`
               throw new HttpProblem('ERR_KV_UNKNOWN_KEY', text)
             })
+            if (!isRecorded) throw ignoredDelete(key)
           }
           throw unknownKey(key)
         }
@@ -202,7 +204,7 @@ type Options = { -readonly [Name in keyof WriteOptions]: WriteOptions[Name] }
  */
 function writeOptions(agent: AgentServices, key: string, input: WriteInput): Options {
   checkNotLeaving(agent)
-  if (isConditional(input.client) && !hasKeyInFullStore(agent, key)) checkCopied(agent)
+  if (isConditional(input.client)) checkDecidable(agent, key)
   const { acks, timeout, trace } = input.query
   const options: Options = writeConditions(agent.store, key, input.client)
   if (acks !== undefined) {
@@ -215,13 +217,11 @@ function writeOptions(agent: AgentServices, key: string, input: WriteInput): Opt
   return options
 }
 
-/**
- * Whether the store has this key, but is full and has not finished copying the other members' keys.
- * A conditional write is normally refused until that copy is complete. A full store cannot complete
- * it, so the condition is checked against the local version instead.
- */
-function hasKeyInFullStore({ readiness, store }: AgentServices, key: string): boolean {
-  return !readiness.firstCopy.isSettled && store.stats().full && store.get(key) !== undefined
+function ignoredDelete(key: string): HttpProblem {
+  return new HttpProblem('ERR_KV_UNKNOWN_KEY', `${unknownKey(key).message} ${deleteIgnoredText}`, {
+    hint: 'Delete the key again in a moment, or at the agent that wrote it.',
+    headers: { [deleteIgnoredHeader]: 'true' },
+  })
 }
 
 function written(key: string, { version, existed, holders }: WriteResult): Reply {

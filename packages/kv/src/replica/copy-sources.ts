@@ -1,0 +1,118 @@
+import type { ReplicaHistory } from './history.ts'
+import type { ReplicaPeer } from './peers.ts'
+import type { ReplicaState } from './state.ts'
+import type { Write } from './write.ts'
+
+/** The maximum number of lost sources that are remembered. Later ones are ignored. */
+const MAX_LOST = 16
+
+/** What a peer has shown of its entries, before we had copied them all. */
+interface Offer {
+  /** The id of the peer's process. Undefined if the peer runs 0.6 or earlier. */
+  readonly originId: string | undefined
+  /** The writes that the peer had received. */
+  readonly history: ReplicaHistory | undefined
+  /** The leaves of the hash tree in which the peer has entries. */
+  readonly leaves: readonly number[]
+  /** For each leaf, one key whose large value the peer has announced but not sent. */
+  readonly announced: Map<number, string>
+}
+
+interface LostSource {
+  /** Undefined if the member went away before it had answered a comparison. */
+  readonly offer: Offer | undefined
+  /** The peers that we have caught up with since the loss, without getting the missing keys. */
+  readonly tried: WeakSet<ReplicaPeer>
+}
+
+/**
+ * Remembers the members that went away before we had copied their keys. Catching up with the other
+ * peers does not prove that we have those keys, because those peers may have been copying from the
+ * same member. So we keep what the member has offered, and check whether that has arrived.
+ */
+export class CopySources {
+  private readonly state: ReplicaState
+  private readonly offers = new WeakMap<ReplicaPeer, Offer>()
+  private readonly lost = new Map<string, LostSource>()
+
+  constructor(state: ReplicaState) {
+    this.state = state
+  }
+
+  get lostNames(): string[] {
+    return [...this.lost.keys()]
+  }
+
+  /** Whether we have yet to copy this peer, or to look there for the keys of a lost source. */
+  awaits(peer: ReplicaPeer): boolean {
+    return !peer.isCopied || this.isUntried(peer)
+  }
+
+  isUntried(peer: ReplicaPeer): boolean {
+    for (const { tried } of this.lost.values()) if (!tried.has(peer)) return true
+    return false
+  }
+
+  /** Records the peer's first answer in a comparison. */
+  offered(peer: ReplicaPeer, { originId, history, leaves }: Omit<Offer, 'announced'>): void {
+    if (peer.isCopied) return
+    const before = this.offers.get(peer)
+    // A member can restart, and lose its keys, before gossip notices that it was gone.
+    if (before !== undefined && before.originId !== originId) this.gone(peer)
+    const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
+    this.offers.set(peer, { originId, history, leaves: [...leaves], announced })
+  }
+
+  /** Records a write that the peer has sent without its value. */
+  announced(peer: ReplicaPeer, { key, leaf }: Write): void {
+    if (this.state.entries.get(key) === undefined) this.offers.get(peer)?.announced.set(leaf, key)
+  }
+
+  gone(peer: ReplicaPeer): void {
+    const { name, isCopied, sum = 0 } = peer
+    const offer = this.offers.get(peer)
+    this.offers.delete(peer)
+    if (isCopied || this.lost.has(name) || this.lost.size >= MAX_LOST) return
+    // A leaving member may have handed us all its entries, although no comparison has finished.
+    const isComplete =
+      offer === undefined ? sum === 0 || sum === this.state.entries.total : this.hasReceived(offer)
+    if (!isComplete) this.lost.set(name, { offer, tried: new WeakSet() })
+  }
+
+  /** Call this whenever we turn out to have all writes of a peer. */
+  caughtUp(peer: ReplicaPeer): void {
+    this.offers.delete(peer)
+    for (const [name, { offer, tried }] of this.lost) {
+      // New writes fill empty leaves too, and would in time hide the loss. So the leaves count only
+      // once for each peer, right after we have copied that peer.
+      const isRecovered =
+        offer === undefined
+          ? !tried.has(peer) && peer.sum !== 0
+          : (!tried.has(peer) && this.hasFilled(offer)) || this.hasReceived(offer)
+      if (isRecovered) this.lost.delete(name)
+      else tried.add(peer)
+    }
+  }
+
+  /** Gives up on the keys of a lost source. Returns whether we were waiting for them. */
+  dismiss(name: string): boolean {
+    return this.lost.delete(name)
+  }
+
+  /**
+   * Whether we have received every write that the source had. A complete copy can fail this test,
+   * because a write that is overwritten at once never leaves its member.
+   */
+  private hasReceived({ history }: Offer): boolean {
+    if (history === undefined || history.isFull) return false
+    return this.state.history.countMissed(history, new Map(), []) === 0
+  }
+
+  private hasFilled({ leaves, announced }: Offer): boolean {
+    const { entries } = this.state
+    return (
+      leaves.every((leaf) => entries.leafSum(leaf) !== 0) &&
+      [...announced.values()].every((key) => entries.get(key) !== undefined)
+    )
+  }
+}
