@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import type { Clock } from '@hearsay/memberlist/internal'
 import {
   type LinkEnvironment,
@@ -80,7 +81,7 @@ export class VirtualLinkSockets implements LinkSockets {
       start: (given) => {
         handler = given
         socket.start({
-          received: (frame) => given.frame(frame.subarray(LENGTH_BYTES)),
+          received: frameReader(given),
           drained: () => given.drained(),
           closed,
         })
@@ -96,5 +97,22 @@ export class VirtualLinkSockets implements LinkSockets {
     }
     this.pipes.add(pipe)
     return pipe
+  }
+}
+
+/** Joins the pieces in which a slow line delivers a frame. The first has the whole length prefix. */
+function frameReader(handler: PipeHandler): (piece: Uint8Array) => void {
+  const pieces: Uint8Array[] = []
+  let leftBytes = 0
+  return (piece) => {
+    if (leftBytes === 0) {
+      leftBytes = LENGTH_BYTES + new DataView(piece.buffer, piece.byteOffset).getUint32(0)
+    }
+    leftBytes -= piece.length
+    pieces.push(piece)
+    if (leftBytes > 0) return
+    const frame = pieces.length === 1 ? piece : Buffer.concat(pieces)
+    pieces.length = 0
+    handler.frame(frame.subarray(LENGTH_BYTES))
   }
 }

@@ -83,7 +83,8 @@ export class VirtualMachine {
     if (to === undefined || this.rejects === 'all' || to.rejects === 'all') return
     const { network } = this.world
     for (let copies = network.copiesOfPacket(); copies > 0; copies--) {
-      this.world.after(network.delayMs(this.index, to.index), () => {
+      const lineMs = this.lineMs(to, bytes.length)
+      this.world.after(lineMs + network.delayMs(this.index, to.index), () => {
         const listener = to.listeners.get(port)
         listener?.reader.whenAwake(() => {
           listener.packet?.(new Uint8Array(bytes), this.host, fromPort)
@@ -101,7 +102,8 @@ export class VirtualMachine {
     const attempt = (leftMs: number, retryMs: number): void => {
       const to = this.route(request.host, request.port)
       if (to !== undefined && world.network.fate(to.index, index, world.now) === undefined) {
-        const roundTripMs = 2 * world.network.delayMs(index, to.index)
+        const queuedMs = this.lineMs(to, 0) + to.lineMs(this, 0)
+        const roundTripMs = queuedMs + 2 * world.network.delayMs(index, to.index)
         world.after(roundTripMs, () => finish(this.establish(request, to)))
       } else if (retryMs >= leftMs) world.after(leftMs, () => finish('timeout'))
       else world.after(retryMs, () => attempt(leftMs - retryMs, 2 * retryMs))
@@ -132,6 +134,12 @@ export class VirtualMachine {
   /** Resets all open connections, which both ends notice. */
   resetConnections(): void {
     for (const socket of [...this.sockets]) resetBothEnds(socket)
+  }
+
+  /** Queues a packet on the path's slow line, if there is one, and returns how long it waits. */
+  private lineMs(to: VirtualMachine, bytes: number): number {
+    const { network, now } = this.world
+    return network.lineOf(this.index, to.index)?.carry(now, bytes) ?? 0
   }
 
   /** Returns the machine at which a packet arrives, unless the packet is lost. */

@@ -2,6 +2,7 @@ import { Bursts } from './bursts.ts'
 import type { Network, Range } from './conditions.ts'
 import { drawDelay } from './delay.ts'
 import { Generator } from './generator.ts'
+import { Line, type LineOptions } from './line.ts'
 import type { LinkFault } from './link-fault.ts'
 
 /**
@@ -22,6 +23,8 @@ export class VirtualNetwork {
   readonly faults = new Set<LinkFault>()
   /** By member index, the range of the extra delay that a slow member's traffic gets. */
   readonly slow: (Range | undefined)[] = []
+  /** By member index, the line that all traffic of that member shares, in each direction. */
+  readonly lines: ({ readonly up: Line; readonly down: Line } | undefined)[] = []
   private readonly healthy: Network
   private readonly bursts: Bursts
   private readonly losses: Generator
@@ -52,6 +55,22 @@ export class VirtualNetwork {
     this.conditions = this.healthy
     this.faults.clear()
     this.slow.fill(undefined)
+  }
+
+  /** Puts a member behind a slow line. That is no fault, so `heal` leaves it in place. */
+  throttle(member: number, up: LineOptions, down = up): { up: Line; down: Line } {
+    const lines = { up: new Line(up), down: new Line(down) }
+    this.lines[member] = lines
+    return lines
+  }
+
+  /** The bottleneck of a path: the slower of the sender's uplink and the receiver's downlink. */
+  lineOf(from: number, to: number): Line | undefined {
+    if (from === to) return undefined
+    const up = this.lines[from]?.up
+    const down = this.lines[to]?.down
+    if (up === undefined || down === undefined) return up ?? down
+    return down.kbitPerSecond < up.kbitPerSecond ? down : up
   }
 
   /** Whether the kernel accepts the next packet. If not, the sender gets an error at once. */

@@ -1,4 +1,6 @@
+import { Flow } from './flow.ts'
 import type { Host, NetworkWorld } from './host.ts'
+import type { Line } from './line.ts'
 
 /**
  * Linux retransmits after this time, and doubles the time with each attempt, up to
@@ -15,7 +17,7 @@ const SAME_FLIGHT_MS = 1
 export type SocketReader = Pick<Host, 'whenAwake'>
 
 export interface SocketHandler {
-  /** Receives the bytes of exactly one `write` by the peer. */
+  /** Receives the bytes of one `write` by the peer or, over a slow line, a piece of them. */
   received(bytes: Uint8Array): void
   /** Called when the kernel has accepted all bytes that were waiting. */
   drained(): void
@@ -42,6 +44,7 @@ export class VirtualSocket {
   private readonly world: NetworkWorld
   private readonly reader: SocketReader
   private handler: SocketHandler | undefined
+  private readonly flow: Flow
   private readonly unsent: Uint8Array[] = []
   /** When each chunk in `unsent` was written. */
   private readonly writtenAt: number[] = []
@@ -52,18 +55,32 @@ export class VirtualSocket {
   private unreadBytes = 0
   private wasWindowFull = false
   private isSending = false
+  private isRetrying = false
   private isForgotten = false
 
   constructor(world: NetworkWorld, machine: SocketOwner, reader: SocketReader) {
     this.world = world
     this.machine = machine
     this.reader = reader
+    this.flow = new Flow(world, {
+      line: () => this.line,
+      isBlocked: () => this.isRetrying || this.isForgotten || this.peer.unreadBytes >= BUFFER_BYTES,
+      crossed: (piece) => this.crossed(piece),
+    })
     machine.sockets.add(this)
   }
 
   /** The written bytes that do not fit into the kernel's send buffer yet. */
   get waitingBytes(): number {
-    return Math.max(0, this.unsentBytes - BUFFER_BYTES)
+    return Math.max(0, this.flow.bytes + this.unsentBytes - this.sendBufferBytes)
+  }
+
+  private get line(): Line | undefined {
+    return this.world.network.lineOf(this.machine.index, this.peer.machine.index)
+  }
+
+  private get sendBufferBytes(): number {
+    return this.line?.sendBufferBytes ?? BUFFER_BYTES
   }
 
   start(handler: SocketHandler): void {
@@ -74,8 +91,10 @@ export class VirtualSocket {
   write(bytes: Uint8Array): void {
     if (!this.isOpen) return
     this.world.streamBytes?.(this.machine, this.peer.machine, bytes.length)
-    this.enqueue(new Uint8Array(bytes))
-    this.reader.whenAwake(this.send)
+    if (this.line === undefined && this.flow.bytes === 0) {
+      this.enqueue(new Uint8Array(bytes))
+      this.reader.whenAwake(this.send)
+    } else this.flow.write(new Uint8Array(bytes))
   }
 
   /**
@@ -84,8 +103,7 @@ export class VirtualSocket {
   close(): void {
     if (!this.isOpen) return
     this.release()
-    this.enqueue(END)
-    this.send()
+    this.flow.write(END)
   }
 
   /**
@@ -93,6 +111,7 @@ export class VirtualSocket {
    * those that were already in the kernel's send buffer.
    */
   abandon(): void {
+    this.flow.truncate(this.sendBufferBytes - this.unsentBytes)
     while (this.waitingBytes > 0) this.unsentBytes -= this.unsent.pop()?.length ?? 0
     this.writtenAt.length = this.unsent.length
     this.close()
@@ -124,6 +143,11 @@ export class VirtualSocket {
     this.machine.sockets.delete(this)
   }
 
+  private crossed(piece: Uint8Array): void {
+    this.enqueue(piece)
+    this.send()
+  }
+
   private enqueue(bytes: Uint8Array): void {
     this.unsent.push(bytes)
     this.writtenAt.push(this.world.now)
@@ -131,6 +155,7 @@ export class VirtualSocket {
   }
 
   private dropUnsent(): void {
+    this.flow.truncate(0)
     this.writtenAt.length = 0
     this.unsent.length = 0
     this.unsentBytes = 0
@@ -164,6 +189,7 @@ export class VirtualSocket {
     if (arrives && isNewFlight && peer.isOpen) this.deliver()
     if (arrives && peer.reachesPeer()) this.acknowledged()
     else if (this.isOpen || retryMs < LONGEST_RETRY_MS) {
+      this.isRetrying = true
       const nextMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)
       this.world.after(retryMs, () => this.transmit(nextMs, isNewFlight && !arrives))
     }
@@ -172,9 +198,11 @@ export class VirtualSocket {
   private acknowledged(): void {
     const { peer } = this
     this.isSending = false
+    this.isRetrying = false
     if (peer.isOpen) {
       if (peer.unreadBytes < BUFFER_BYTES) this.send()
-    } else if (peer.unsent.length === 0) this.reset()
+      this.flow.resume()
+    } else if (peer.unsent.length === 0 && peer.flow.bytes === 0) this.reset()
   }
 
   private reachesPeer(): boolean {
@@ -216,5 +244,6 @@ export class VirtualSocket {
       } else handler.received(bytes)
     }
     this.peer.send()
+    this.peer.flow.resume()
   }
 }

@@ -1,14 +1,17 @@
-import type { Host, NetworkWorld } from '@hearsay/virtual'
+import { Flow, type Host, type NetworkWorld } from '@hearsay/virtual'
 
 /** How long a SYN is sent again, and after how long a segment that was lost is. */
 const CONNECT_TIMEOUT_MS = 8_000
 const RETRY_MS = 300
 /** What the kernels of both sides take before the sender's socket has something waiting. */
 const KERNEL_BYTES = 60
+const END = new Uint8Array(0)
 
 /** What an end is told, by its owner's choice of what to do. */
 export interface ConnectionHandler {
   received(bytes: Uint8Array): void
+  /** A slow line has delivered this many more bytes of a write that is still incomplete. */
+  receiving?(bytes: number): void
   /** The other end has read so much that nothing waits any more. */
   drained(): void
   closed(): void
@@ -60,30 +63,46 @@ export class ConnectionEnd {
   isOpen = true
   private readonly world: NetworkWorld
   /** What the other end has not read, in order. No bytes: the end of the stream. */
-  private readonly sent: { readonly at: number; readonly bytes: Uint8Array | undefined }[] = []
+  private readonly sent: { at: number; bytes: Uint8Array | undefined; isLast: boolean }[] = []
+  private readonly flow: Flow
+  /** What the other end has read of an incomplete write. */
+  private readonly pieces: Uint8Array[] = []
   private unreadBytes = 0
   private isCarrying = false
 
   constructor(world: NetworkWorld, owner: Host) {
     this.world = world
     this.owner = owner
+    this.flow = new Flow(world, {
+      line: () => this.line,
+      isBlocked: () => !this.other?.isOpen || world.now - this.sent[0]?.at >= RETRY_MS,
+      crossed: (piece, isLast) => this.send(piece === END ? undefined : piece, isLast),
+    })
+  }
+
+  private get line() {
+    return this.other && this.world.network.lineOf(this.owner.index, this.other.owner.index)
+  }
+
+  private get kernelBytes(): number {
+    return this.line?.sendBufferBytes ?? KERNEL_BYTES
   }
 
   get waitingBytes(): number {
-    return Math.max(0, this.unreadBytes - KERNEL_BYTES)
+    return Math.max(0, this.unreadBytes - this.kernelBytes)
   }
 
   write(bytes: Uint8Array): void {
     if (!this.isOpen) return
     this.unreadBytes += bytes.length
-    this.send(new Uint8Array(bytes))
+    this.flow.write(new Uint8Array(bytes))
   }
 
   /** What was written still arrives; then the other end closes, too. */
   close(): void {
     if (!this.isOpen) return
     this.isOpen = false
-    this.send(undefined)
+    this.flow.write(END)
   }
 
   /** The process has ended. What its kernel has still arrives, and nothing that waited for that. */
@@ -91,8 +110,9 @@ export class ConnectionEnd {
     let bytes = 0
     for (const [index, each] of this.sent.entries()) {
       bytes += each.bytes?.length ?? 0
-      if (bytes > KERNEL_BYTES) this.sent.length = index
+      if (bytes > this.kernelBytes) this.sent.length = index
     }
+    this.flow.truncate(this.kernelBytes - bytes)
     this.close()
   }
 
@@ -101,21 +121,23 @@ export class ConnectionEnd {
     if (!this.isOpen) return
     this.isOpen = false
     this.sent.length = 0
+    this.flow.truncate(0)
     this.owner.whenAwake(() => this.handler?.closed())
   }
 
   /** The process has ended. With its host, nobody even closes its connections. */
   abandon(withHost: boolean): void {
     this.sent.length = 0
+    this.flow.truncate(0)
     if (withHost) this.isOpen = false
     else this.close()
   }
 
-  private send(bytes: Uint8Array | undefined): void {
+  private send(bytes: Uint8Array | undefined, isLast: boolean): void {
     const { world, other } = this
     if (other === undefined) return
     const at = world.now + world.network.delayMs(this.owner.index, other.owner.index)
-    this.sent.push({ at, bytes })
+    this.sent.push({ at, bytes, isLast })
     if (!this.isCarrying) this.carry(other)
   }
 
@@ -136,12 +158,20 @@ export class ConnectionEnd {
     const { sent } = this
     const couldNotTake = this.waitingBytes > 0
     while (sent.length > 0 && sent[0].at <= this.world.now && other.isOpen) {
-      const bytes = sent.shift()?.bytes
+      const [{ bytes, isLast }] = sent.splice(0, 1)
       this.unreadBytes -= bytes?.length ?? 0
       if (bytes === undefined) other.reset()
-      else other.handler?.received(bytes)
+      else this.read(other, bytes, isLast)
     }
     if (couldNotTake && this.isOpen) this.owner.whenAwake(() => this.handler?.drained())
     this.carry(other)
+    this.flow.resume()
+  }
+
+  private read({ handler }: ConnectionEnd, piece: Uint8Array, isLast: boolean): void {
+    this.pieces.push(piece)
+    if (!isLast) return handler?.receiving?.(piece.length)
+    const pieces = this.pieces.splice(0)
+    handler?.received(pieces.length === 1 ? piece : Buffer.concat(pieces))
   }
 }
