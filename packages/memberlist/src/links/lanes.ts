@@ -5,6 +5,8 @@ import type { LinkLimits } from './limits.ts'
 export interface Pipe {
   /** The number of written bytes that the socket has not accepted yet. */
   readonly waitingBytes: number
+  /** The total bytes that have arrived, including those of a frame that is still incomplete. */
+  readonly arrivedBytes?: number
   /**
    * Writes a frame. The caller may overwrite its bytes once `waitingBytes` no longer counts them.
    */

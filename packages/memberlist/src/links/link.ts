@@ -46,6 +46,8 @@ export class Peer {
   /** The id of the peer's process, if it has published on one of our subscribed topics. */
   publisher: { readonly instanceId: string; isSilent: boolean } | undefined
   lastReceivedAt = 0
+  /** When a piece of a transfer last arrived from the peer, or was confirmed by the peer. */
+  movedAt = Number.NEGATIVE_INFINITY
   /**
    * When the peer was last seen lagging, or undefined if it has never delayed a publish. A publish
    * does not wait for a peer that lagged recently; see `Receipts`.

@@ -296,9 +296,11 @@ export class Links {
         this.requests.received(now, link, frame)
         return true
       case 'part':
+        peer.movedAt = now
         return this.handlePart(now, link, frame)
       case 'taken':
         if (!link.lanes.taken(frame.lane, frame.bytes)) return false
+        peer.movedAt = now
         this.topics.pump(now, link)
         this.topics.settle(now)
         return true

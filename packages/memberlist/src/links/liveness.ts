@@ -47,6 +47,10 @@ export class LinkLiveness {
     return peer.isPresent && (peer.failingSince === undefined || peer.retries <= 1)
   }
 
+  stalledMs(now: number, name: string): number {
+    return now - (this.peers.get(name)?.movedAt ?? Number.NEGATIVE_INFINITY)
+  }
+
   canReach(name: string): boolean {
     return this.peers.get(name)?.isOverdue === false && this.mayDeliver(name)
   }

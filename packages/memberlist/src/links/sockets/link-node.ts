@@ -238,6 +238,17 @@ export class LinkNode {
     return this.links.liveness.canReach(name)
   }
 
+  /**
+   * How long ago a transfer to or from the named member last moved, or Infinity if none ever has. A
+   * transfer is data that the link cannot carry at once. It moves when some of its bytes arrive, or
+   * when the member confirms some. Probes and occasional small messages do not count.
+   *
+   * A caller whose timeout has passed should keep waiting while this value is below that timeout.
+   */
+  stalledMs(name: string): number {
+    return this.links.liveness.stalledMs(this.clock.now(), name)
+  }
+
   /** Like `canReach`, but also true for a member that is only slow to answer. */
   mayDeliver(name: string): boolean {
     return this.links.liveness.mayDeliver(name)
