@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { createServer } from 'node:net'
-import { nearPath } from '../../packages/memberlist/src/links/sockets/link-port.ts'
+import { unixSocketPath } from '../../packages/memberlist/src/links/sockets/link-port.ts'
 import type * as Hearsay from '../../packages/toolkit/src/index.ts'
 import { freePort } from './peers.mjs'
 
@@ -13,7 +13,7 @@ const { joinCluster } = (await import(built.href)) as typeof Hearsay
 /** A member whose links use this port is reached by TCP, because its Unix socket's name is taken. */
 export async function tcpLinkPort(): Promise<number> {
   const port = await freePort()
-  const path = nearPath(HOST, port)
+  const path = unixSocketPath(HOST, port)
   if (path !== undefined) createServer((socket) => socket.destroy()).listen(path)
   return port
 }

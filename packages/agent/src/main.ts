@@ -2,12 +2,12 @@ import { printableWithStack } from '@hearsay/input'
 import { CommanderError } from 'commander'
 import { runProgram } from './cli/program.ts'
 import { CommandFailure, type ExitCode, exitCodes, failureOf } from './failure.ts'
-import { flushed, type Surroundings } from './output/streams.ts'
+import { flushed, type ProcessIo } from './output/streams.ts'
 
 const interrupted = new AbortController()
 let signalCode: ExitCode | undefined
 
-const surroundings: Surroundings = {
+const io: ProcessIo = {
   stdin: process.stdin,
   stdout: process.stdout,
   stderr: process.stderr,
@@ -39,7 +39,7 @@ function listenToSignals(): void {
 
 async function main(): Promise<ExitCode> {
   try {
-    return await runProgram(process.argv.slice(2), surroundings)
+    return await runProgram(process.argv.slice(2), io)
   } catch (error) {
     // Commander has already printed its message. It also throws after `--help` and `--version`,
     // with exit code 0.

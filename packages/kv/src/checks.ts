@@ -99,9 +99,9 @@ export function checkCondition(
   })
 }
 
-export function checkRange(name: string, value: number, least: number, most: number): void {
-  if (Number.isFinite(value) && value >= least && value <= most) return
-  throw optionError(name, value, `a number from ${least} to ${most}`)
+export function checkRange(name: string, value: number, min: number, max: number): void {
+  if (Number.isFinite(value) && value >= min && value <= max) return
+  throw optionError(name, value, `a number from ${min} to ${max}`)
 }
 
 function optionError(name: string, value: unknown, wanted: string): KvError {

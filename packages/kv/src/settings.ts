@@ -64,8 +64,8 @@ export function checkSettings(given: Optional<KvSettings>): KvSettings {
     ...Object.fromEntries(present),
     ...fromDeprecated(given),
   }
-  for (const [name, [least, most]] of Object.entries(ranges)) {
-    checkRange(name, settings[name as keyof KvSettings], least, most)
+  for (const [name, [min, max]] of Object.entries(ranges)) {
+    checkRange(name, settings[name as keyof KvSettings], min, max)
   }
   return settings
 }

@@ -190,14 +190,14 @@ export class EventQueue<Item> {
     for (;;) {
       const child = 4 * place + 1
       if (child >= nearLength) break
-      let least = child
+      let min = child
       const end = Math.min(child + 4, nearLength)
       for (let other = child + 1; other < end; other++) {
-        if (this.isBefore(near[other], near[least])) least = other
+        if (this.isBefore(near[other], near[min])) min = other
       }
-      if (this.isBefore(row, near[least])) break
-      near[place] = near[least]
-      place = least
+      if (this.isBefore(row, near[min])) break
+      near[place] = near[min]
+      place = min
     }
     near[place] = row
   }

@@ -6,7 +6,7 @@ import { type Flag, flagName, type Values } from '../configuration/flag.ts'
 import { type Given, resolveFlags, unknownVariableWarnings } from '../configuration/resolve.ts'
 import { type ExitCode, exitCodes } from '../failure.ts'
 import { Output } from '../output/output.ts'
-import { type Surroundings, sizeOf } from '../output/streams.ts'
+import { type ProcessIo, sizeOf } from '../output/streams.ts'
 import { version } from '../version.ts'
 import { commands, groups, loadCommands } from './commands/all.ts'
 import type { AnyCommand, NamedCommand } from './commands/command.ts'
@@ -22,23 +22,20 @@ not be reached; 130 and 143 after SIGINT and SIGTERM where the work was cut shor
  * `resolveFlags` then parses the flags' values.
  * @throws CommandFailure, CommanderError
  */
-export async function runProgram(
-  words: readonly string[],
-  surroundings: Surroundings,
-): Promise<ExitCode> {
+export async function runProgram(words: readonly string[], io: ProcessIo): Promise<ExitCode> {
   let exitCode: ExitCode = exitCodes.done
   const named = withOurCommand(words[0] === 'help' ? [...words.slice(1), '--help'] : words)
   const asked = await loadCommands(named)
   const line = withOurFlags(named, asked)
   const given: Record<string, string[]> = {}
-  const program = createProgram(asked, surroundings, given, async (specification, operands) => {
-    exitCode = await runCommand(specification, given, operands, surroundings)
+  const program = createProgram(asked, io, given, async (specification, operands) => {
+    exitCode = await runCommand(specification, given, operands, io)
   })
   try {
     await program.parseAsync(line, { from: 'user' })
   } catch (error) {
     const hint = error instanceof CommanderError ? usageHint(error, line) : undefined
-    if (hint !== undefined) surroundings.stderr.write(`  ${hint}\n`)
+    if (hint !== undefined) io.stderr.write(`  ${hint}\n`)
     throw error
   }
   return exitCode
@@ -54,11 +51,11 @@ type Run = (specification: NamedCommand, operands: readonly string[]) => Promise
  */
 function createProgram(
   asked: readonly NamedCommand[],
-  surroundings: Surroundings,
+  io: ProcessIo,
   given: Record<string, string[]>,
   run: Run,
 ): Command {
-  const program = plainCommand('hearsay', surroundings)
+  const program = plainCommand('hearsay', io)
     .description(
       "Runs and operates the members of a cluster that uses the wire protocol\nof HashiCorp's memberlist.",
     )
@@ -66,7 +63,7 @@ function createProgram(
     .addHelpText('after', `${exitCodeHelp}\n\n${globalExamples}`)
   const parents = new Map<string, Command>([['', program]])
   for (const [name, { summary, examples }] of Object.entries(groups)) {
-    const group = plainCommand(name, surroundings).summary(summary).description(sentence(summary))
+    const group = plainCommand(name, io).summary(summary).description(sentence(summary))
     parents.set(name, group.addHelpText('after', `\n${exampleLines(examples)}`))
   }
   for (const { name, summary, heading } of commands) {
@@ -75,7 +72,7 @@ function createProgram(
     const parent = parents.get(group) ?? program
     if (groups[group] !== undefined && !program.commands.includes(parent))
       program.addCommand(parent.helpGroup(heading))
-    const made = plainCommand(words.at(-1) ?? name, surroundings).summary(summary)
+    const made = plainCommand(words.at(-1) ?? name, io).summary(summary)
     const specification = asked.find((each) => each.name === name)
     if (specification !== undefined) complete(made, specification, given, run)
     // A command can have subcommands too, as `sim` has `sim list`.
@@ -95,7 +92,7 @@ const globalExamples = `Examples:
   hearsay agent --join 127.0.0.1:7946  one more member
   hearsay <command> --help             flags and examples of a command`
 
-function plainCommand(name: string, { stdout, stderr }: Surroundings): Command {
+function plainCommand(name: string, { stdout, stderr }: ProcessIo): Command {
   const width = sizeOf(stdout).columns ?? 100
   return new Command(name)
     .exitOverride()
@@ -177,10 +174,10 @@ async function runCommand(
   specification: NamedCommand,
   commandLine: Given,
   operands: readonly string[],
-  surroundings: Surroundings,
+  io: ProcessIo,
 ): Promise<ExitCode> {
   const { flags, run, streams } = specification
-  const environment = cleanEnvironment(surroundings.environment)
+  const environment = cleanEnvironment(io.environment)
   const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
   // All commands share the environment and the configuration file, so an unknown name may be
   // another command's flag. To find out, we must load all commands, which is slow. We do that only
@@ -199,8 +196,8 @@ async function runCommand(
   const resolved = { ...given, notes }
   const { values } = resolved
   const kind = streams?.(values) === true ? 'stream' : 'answer'
-  const output = new Output(surroundings, values as Values<typeof commonFlags>, kind)
-  return (await run({ resolved, values, operands, surroundings, output })) ?? exitCodes.done
+  const output = new Output(io, values as Values<typeof commonFlags>, kind)
+  return (await run({ resolved, values, operands, io, output })) ?? exitCodes.done
 }
 
 /**

@@ -4,7 +4,7 @@ import { eventLine } from '../contract/event-line.ts'
 import type { AgentEvent } from '../contract/schemas.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
 import type { Output } from '../output/output.ts'
-import { aborted, type Sink, type Surroundings } from '../output/streams.ts'
+import { aborted, type ProcessIo, type Sink } from '../output/streams.ts'
 import type { Agent } from './agent.ts'
 import { EventLog } from './events/event-log.ts'
 import { keepTicksFast } from './fast-ticks.ts'
@@ -14,7 +14,7 @@ import { type StartOptions, withAgent } from './start.ts'
 interface RunOptions extends Pick<StartOptions, 'configuration' | 'report'> {
   readonly notes: readonly string[]
   readonly output: Output
-  readonly surroundings: Surroundings
+  readonly io: ProcessIo
 }
 
 /**
@@ -26,8 +26,8 @@ const maxWaitingBytes = 4_194_304
 const leaveTimeoutMs = 5_000
 
 export async function runAgent(options: RunOptions): Promise<undefined> {
-  const { configuration, notes, output, report, surroundings } = options
-  const { interrupted, stderr, stdout } = surroundings
+  const { configuration, notes, output, report, io } = options
+  const { interrupted, stderr, stdout } = io
   keepTicksFast()
   const log = createLog(stderr, configuration, output.narrationPaint)
   for (const note of notes) log.warn(note)

@@ -22,7 +22,7 @@ import {
 } from 'hearsay/internal'
 import { CommandFailure, exitCodes, reasonOf } from '../failure.ts'
 import { plain } from '../output/color.ts'
-import { aborted, type Surroundings } from '../output/streams.ts'
+import { aborted, type ProcessIo } from '../output/streams.ts'
 import { Agent } from './agent.ts'
 import { EventLog } from './events/event-log.ts'
 import { App } from './http/app.ts'
@@ -73,7 +73,7 @@ const recentFailuresMs = 600_000
  * @throws CommandFailure with exit code 3 if it finds no process of the application
  */
 export async function visit<Result>(
-  { environment, interrupted, stderr }: Surroundings,
+  { environment, interrupted, stderr }: ProcessIo,
   { timeoutMs, whyNoAgent }: { readonly timeoutMs: number; readonly whyNoAgent: string },
   task: (visitor: Visitor) => Promise<Result>,
 ): Promise<Result> {

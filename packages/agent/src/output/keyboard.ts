@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { ReadStream } from 'node:tty'
-import type { Surroundings } from './streams.ts'
+import type { ProcessIo } from './streams.ts'
 
 /** In raw mode, Ctrl-C, Ctrl-\ and Ctrl-Z arrive as characters instead of as signals. */
 const quitKeys = ['q', 'Q', '\u0003', '\u001c']
@@ -12,10 +12,10 @@ const suspendKey = '\u001a'
  */
 export class Keyboard {
   isReading = false
-  private readonly stdin: Surroundings['stdin']
+  private readonly stdin: ProcessIo['stdin']
   private readonly onQuit: () => void
 
-  constructor(stdin: Surroundings['stdin'], onQuit: () => void) {
+  constructor(stdin: ProcessIo['stdin'], onQuit: () => void) {
     this.stdin = stdin
     this.onQuit = onQuit
     // A read error means that the terminal was closed, so treat it as quitting.

@@ -1,6 +1,6 @@
 import { type ColorChoice, choosePaint, type Paint } from './color.ts'
 import { jsonText, printable } from './printable.ts'
-import { type Sink, type Surroundings, sizeOf } from './streams.ts'
+import { type ProcessIo, type Sink, sizeOf } from './streams.ts'
 import { type Cell, type TableOptions, tableLines } from './table.ts'
 
 export const formats = ['table', 'json', 'ndjson'] as const
@@ -19,11 +19,11 @@ export class Output {
    * terminal. Otherwise it is JSON, or NDJSON for a streaming command.
    */
   constructor(
-    surroundings: Surroundings,
+    io: ProcessIo,
     given: { readonly output: Format | undefined; readonly color: ColorChoice },
     kind: 'answer' | 'stream',
   ) {
-    const { stdout, stderr, environment } = surroundings
+    const { stdout, stderr, environment } = io
     this.stdout = stdout
     this.stderr = stderr
     const isTerminal = stdout.isTTY === true

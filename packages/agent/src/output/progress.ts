@@ -1,5 +1,5 @@
 import { fit } from './printable.ts'
-import { type Sink, type Surroundings, sizeOf } from './streams.ts'
+import { type ProcessIo, type Sink, sizeOf } from './streams.ts'
 
 const quietMs = 300
 const redrawMs = 200
@@ -44,7 +44,7 @@ export interface Progress {
  * shown if `run` finishes quickly, or if stderr is not a terminal that can redraw a line.
  */
 export async function withProgress<Result>(
-  { stderr, environment }: Pick<Surroundings, 'stderr' | 'environment'>,
+  { stderr, environment }: Pick<ProcessIo, 'stderr' | 'environment'>,
   text: string,
   run: (progress: Progress) => Promise<Result>,
 ): Promise<Result> {

@@ -2,11 +2,11 @@ import { type Sink, sizeOf } from './streams.ts'
 
 const control = '\u001b['
 /**
- * Starts a synchronized update: the terminal shows all output up to `endAtOnce` in one step.
+ * Starts a synchronized update: the terminal shows all output up to `endSynchronizedUpdate` in one step.
  * Terminals without this feature ignore the sequence.
  */
-const beginAtOnce = `${control}?2026h`
-const endAtOnce = `${control}?2026l`
+const beginSynchronizedUpdate = `${control}?2026h`
+const endSynchronizedUpdate = `${control}?2026l`
 const hideCursor = `${control}?25l`
 const showCursor = `${control}?25h`
 const clearLineEnd = `${control}K`
@@ -41,7 +41,7 @@ export class Screen {
     // frame's height is unknown.
     const back = this.wasResized ? clearAll : this.drawn > 0 ? `\r${control}${this.drawn}A` : '\r'
     const body = lines.map((line) => `${line}${clearLineEnd}\n`).join('')
-    this.sink.write(`${beginAtOnce}${back}${body}${clearBelow}${endAtOnce}`)
+    this.sink.write(`${beginSynchronizedUpdate}${back}${body}${clearBelow}${endSynchronizedUpdate}`)
     this.drawn = lines.length
     this.wasResized = false
   }

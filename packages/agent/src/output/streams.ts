@@ -19,7 +19,7 @@ export function sizeOf({ columns, rows }: Sink) {
   return { columns: columns || undefined, rows: rows || undefined }
 }
 
-export interface Surroundings {
+export interface ProcessIo {
   readonly stdin: Readable & {
     readonly isTTY?: boolean | undefined
     setRawMode?(isRaw: boolean): unknown

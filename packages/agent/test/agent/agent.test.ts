@@ -12,8 +12,8 @@ import { Keys } from '../../src/daemon/network/keys.ts'
 import { plain } from '../../src/output/color.ts'
 import { FakeCluster } from '../fakes/fake-cluster.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
+import { FakeSink } from '../fakes/fake-process-io.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
-import { FakeSink } from '../fakes/fake-surroundings.ts'
 
 function agentOf(list = new FakeMemberlist(), data?: DataDirectory) {
   const stderr = new FakeSink()

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { keyId, readKey } from '../../src/configuration/key.ts'
 import { run } from '../commands/run.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 
 const [OLD, NEW] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'))
 const shown = (key) => `(hidden, id ${keyId(readKey(key))})`
@@ -19,15 +19,15 @@ function disk() {
 
 async function agent(...flags) {
   const ending = new AbortController()
-  const surroundings = fakeSurroundings({ interrupted: ending.signal })
+  const io = fakeProcessIo({ interrupted: ending.signal })
   const places = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0']
-  const running = run(['agent', ...places, '-o', 'ndjson', ...flags], surroundings)
+  const running = run(['agent', ...places, '-o', 'ndjson', ...flags], io)
   const stop = async () => {
     ending.abort(new Error('SIGTERM'))
     return (await running).stderr
   }
   onTestFinished(stop)
-  const { gossip, http } = await eventually(() => JSON.parse(surroundings.stdout.lines[0]))
+  const { gossip, http } = await eventually(() => JSON.parse(io.stdout.lines[0]))
   const get = async (path) => await (await fetch(`http://${http}${path}`)).json()
   const command = (...words) => run([...words, '--http', http])
   const put = (key) => fetch(`http://${http}/v1/kv/${key}`, { method: 'PUT', body: '42' })

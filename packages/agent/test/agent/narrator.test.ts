@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { Narrator } from '../../src/daemon/events/narrator.ts'
 import { createLog } from '../../src/daemon/logging/log.ts'
 import { plain } from '../../src/output/color.ts'
-import { FakeSink } from '../fakes/fake-surroundings.ts'
+import { FakeSink } from '../fakes/fake-process-io.ts'
 
 function narrated(logsEvents: boolean, reached: number): string {
   const sink = new FakeSink()

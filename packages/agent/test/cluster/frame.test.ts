@@ -7,7 +7,7 @@ import { plain } from '../../src/output/color.ts'
 import { textWidth } from '../../src/output/printable.ts'
 import { Screen } from '../../src/output/screen.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
-import { FakeSink } from '../fakes/fake-surroundings.ts'
+import { FakeSink } from '../fakes/fake-process-io.ts'
 
 const since = Date.UTC(2026, 0, 2, 3, 4, 5)
 

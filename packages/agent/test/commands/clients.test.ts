@@ -2,7 +2,7 @@ import { createServer, type RequestListener } from 'node:http'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
 
@@ -258,7 +258,7 @@ describe('A command that cannot use the agent', () => {
       code: 'ERR_UNAUTHORIZED',
       hint: expect.stringContaining('HEARSAY_TOKEN') as string,
     })
-    const right = fakeSurroundings({ environment: { ...environment, HEARSAY_TOKEN: 'sesame' } })
+    const right = fakeProcessIo({ environment: { ...environment, HEARSAY_TOKEN: 'sesame' } })
     expect((await run(['members'], right)).exitCode).toBe(0)
   })
 })

@@ -7,7 +7,7 @@ import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { StartingApp } from '../../src/daemon/http/starting-app.ts'
 import type { FakeCluster } from '../fakes/fake-cluster.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
 
@@ -49,7 +49,7 @@ describe('hearsay doctor', () => {
     const { answer } = new StartingApp(undefined, [])
     await using server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answer)
     const words = ['doctor', '--timeout', '500ms', '--http', `127.0.0.1:${server.bound.port}`]
-    const { failure } = await run(words, fakeSurroundings())
+    const { failure } = await run(words, fakeProcessIo())
     expect(failure).toMatchObject({ exitCode: 3, message: expect.stringContaining('loading') })
   })
 
@@ -122,7 +122,7 @@ describe('hearsay doctor', () => {
 
   test('exits with 3 if no agent answers', async () => {
     const environment = { HEARSAY_HTTP: `127.0.0.1:${await closedPort()}` }
-    expect(await run(['doctor'], fakeSurroundings({ environment }))).toMatchObject({ exitCode: 3 })
+    expect(await run(['doctor'], fakeProcessIo({ environment }))).toMatchObject({ exitCode: 3 })
   })
 })
 
@@ -174,18 +174,18 @@ describe('hearsay top', () => {
     const { environment } = await withCrashed()
     const interruption = new AbortController()
     onTestFinished(() => interruption.abort())
-    const surroundings = fakeSurroundings({
+    const io = fakeProcessIo({
       environment: { ...environment, NO_COLOR: '1' },
       terminal: { columns: 100, rows: 30 },
       interrupted: interruption.signal,
     })
-    const ran = run(['top'], surroundings)
-    while (!surroundings.stdout.text.includes('ROUND TRIP')) {
+    const ran = run(['top'], io)
+    while (!io.stdout.text.includes('ROUND TRIP')) {
       await new Promise((resolve) => setTimeout(resolve, 5))
     }
     interruption.abort()
     expect((await ran).exitCode).toBe(0)
-    const lines = surroundings.stdout.text.split('\n')
+    const lines = io.stdout.text.split('\n')
     expect(lines[0]).toContain('✗ bob crashed.')
     expect(lines.find((line) => line.startsWith(' bob'))).toMatch(/✗ failed .* 0 of 1/)
   })
@@ -197,10 +197,10 @@ describe('hearsay top', () => {
       const modes: boolean[] = []
       const setRawMode = (isRaw: boolean) => modes.push(isRaw)
       const stdin = Object.assign(new PassThrough(), { isTTY: true, setRawMode })
-      const surroundings = fakeSurroundings({ environment, terminal: { columns: 100, rows: 30 } })
+      const io = fakeProcessIo({ environment, terminal: { columns: 100, rows: 30 } })
       stdin.write(key)
       const { exitCode, stdout } = await run(['top', '--interval', '1h'], {
-        ...surroundings,
+        ...io,
         stdin,
       })
       expect([exitCode, modes]).toEqual([0, [true, false]])
@@ -212,9 +212,9 @@ describe('hearsay top', () => {
     tags: 'slow',
   }, async () => {
     const { environment, server } = await withCrashed()
-    const surroundings = fakeSurroundings({ environment })
-    const ran = run(['top', '--interval', '500ms'], surroundings)
-    while (surroundings.stdout.text === '') await new Promise((resolve) => setTimeout(resolve, 5))
+    const io = fakeProcessIo({ environment })
+    const ran = run(['top', '--interval', '500ms'], io)
+    while (io.stdout.text === '') await new Promise((resolve) => setTimeout(resolve, 5))
     await server[Symbol.asyncDispose]()
     const { exitCode, stdout } = await ran
     expect(exitCode).toBe(3)

@@ -5,7 +5,7 @@ import { clusterSettings } from 'hearsay/internal'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { present } from '../../src/cli/sim/present.ts'
 import { Output } from '../../src/output/output.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
 
@@ -25,7 +25,7 @@ write('package.json', '{"name":"parent"}')
 const appWith = (content: string | Buffer, options = {}) =>
   clusterSettings(options, {}, dirname(write('web/package.json', content))).app
 const check = (environment: Record<string, string>) =>
-  run(['agent', '--check'], fakeSurroundings({ environment }))
+  run(['agent', '--check'], fakeProcessIo({ environment }))
 
 describe.each(['utf8', 'utf16le'] as const)(
   'Input that is encoded as %s and starts with a byte order mark',
@@ -167,12 +167,12 @@ describe('a name with an escape sequence and a line break', () => {
   })
 
   it('is escaped in the output of the simulator and on stderr', () => {
-    const surroundings = fakeSurroundings()
-    const output = new Output(surroundings, { output: 'table', color: 'never' }, 'answer')
+    const io = fakeProcessIo()
+    const output = new Output(io, { output: 'table', color: 'never' }, 'answer')
     const plan = { title: name, answers: name, candidates: [], seeds: [] }
     present(output, plan, { outcomes: [], planned: 1, finished: 1 }, String)
     output.narrate(name)
-    expect(surroundings.stdout.lines).toEqual([`${shown}, one run`, shown])
-    expect(surroundings.stderr.lines).toEqual([shown])
+    expect(io.stdout.lines).toEqual([`${shown}, one run`, shown])
+    expect(io.stderr.lines).toEqual([shown])
   })
 })

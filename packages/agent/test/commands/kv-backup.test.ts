@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { entryLines, headerLine, lastLine, partOf } from '../../src/contract/export-format.ts'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
 
@@ -42,7 +42,7 @@ async function through({ answer }, { isOlder = false, onCall = () => {}, variabl
   })
   onTestFinished(() => server[Symbol.asyncDispose]())
   const environment = { ...variables, HEARSAY_HTTP: `127.0.0.1:${server.bound.port}` }
-  const ask = (words, more) => run(words, { ...fakeSurroundings({ environment }), ...more })
+  const ask = (words, more) => run(words, { ...fakeProcessIo({ environment }), ...more })
   return { ask, calls }
 }
 
@@ -141,7 +141,7 @@ test('An interrupted import reports how many keys it wrote, and can be repeated'
     signal.abort()
     return 'hold'
   }
-  const { stderr } = fakeSurroundings()
+  const { stderr } = fakeProcessIo()
   const { ask } = await through(agent, { onCall })
   await ask(['kv', 'import', agent.file], { interrupted: signal.signal, stderr }).catch(() => {})
   expect(stderr.text).toContain(`Interrupted after at least ${agent.store.stats().keys} keys`)

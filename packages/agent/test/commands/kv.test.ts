@@ -152,9 +152,9 @@ describe('hearsay kv get', () => {
   test('prints exactly the bytes of the value if stdout is not a terminal', async () => {
     const { ask, store } = await listening()
     await store.put('a', binary)
-    const surroundings = await ask(['kv', 'get', 'a'])
-    expect(surroundings.exitCode).toBe(0)
-    expect(surroundings.bytes).toEqual(Buffer.from(binary))
+    const io = await ask(['kv', 'get', 'a'])
+    expect(io.exitCode).toBe(0)
+    expect(io.bytes).toEqual(Buffer.from(binary))
   })
 
   test('escapes control characters on a terminal', async () => {

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { type ApiOptions, apiOf } from '../fakes/api.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { run } from './run.ts'
 
 /** An agent that listens, over a member without a network, and commands that ask it. */
@@ -11,11 +11,11 @@ export async function listening(options: ApiOptions = {}) {
   onTestFinished(() => server[Symbol.asyncDispose]())
   const environment = { HEARSAY_HTTP: `127.0.0.1:${server.bound.port}` }
   const ask = (words: readonly string[], stdin?: string | Uint8Array) =>
-    run(words, fakeSurroundings({ environment, ...(stdin !== undefined && { stdin }) }))
+    run(words, fakeProcessIo({ environment, ...(stdin !== undefined && { stdin }) }))
   const askOnTerminal = (words: readonly string[]) =>
     run(
       words,
-      fakeSurroundings({
+      fakeProcessIo({
         environment: { ...environment, NO_COLOR: '1' },
         terminal: { columns: 100, rows: 30 },
       }),

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { groups, loadCommands } from '../../src/cli/commands/all.ts'
 import { flagName } from '../../src/configuration/flag.ts'
 import { version } from '../../src/version.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { run } from './run.ts'
 
 const commands = await loadCommands()
@@ -78,7 +78,7 @@ describe('The hearsay CLI', () => {
 
   test('prints the usual help on a terminal that reports no width', async () => {
     const terminal = { columns: 0, rows: 0 }
-    const { stdout } = await run(['kv', 'get', '--help'], fakeSurroundings({ terminal }))
+    const { stdout } = await run(['kv', 'get', '--help'], fakeProcessIo({ terminal }))
     expect(stdout).toBe((await run(['kv', 'get', '--help'])).stdout)
     expect((await run(['sim', '--help'])).stdout).toContain('with N members? Runs the same code')
   })
@@ -110,10 +110,10 @@ describe('The hearsay CLI', () => {
 
 describe('hearsay agent --check', () => {
   test('prints each value with its source, and hides secrets', async () => {
-    const surroundings = fakeSurroundings({
+    const io = fakeProcessIo({
       environment: { HEARSAY_TOKEN: 'sesame', HEARSAY_LABEL: 'blue' },
     })
-    const { exitCode, stdout } = await run(['agent', '--check', '--name', 'api-1'], surroundings)
+    const { exitCode, stdout } = await run(['agent', '--check', '--name', 'api-1'], io)
     expect(exitCode).toBe(0)
     expect(stdout).not.toContain('sesame')
     const { values } = JSON.parse(stdout) as { values: { name: string }[] }
@@ -130,14 +130,14 @@ describe('hearsay agent --check', () => {
   test('rejects the placeholder token of the example Kubernetes secret', async () => {
     const secret = new URL('../../../../deploy/kubernetes/secret.yaml.example', import.meta.url)
     const [, token] = /^ {2}http-token: (.+)$/m.exec(readFileSync(secret, 'utf8'))
-    const surroundings = fakeSurroundings({ environment: { HEARSAY_TOKEN: token } })
-    const { exitCode, failure } = await run(['agent', '--check'], surroundings)
+    const io = fakeProcessIo({ environment: { HEARSAY_TOKEN: token } })
+    const { exitCode, failure } = await run(['agent', '--check'], io)
     expect([exitCode, failure.message]).toEqual([2, expect.stringContaining('placeholder')])
   })
 
   test('warns that it ignores a HEARSAY_PORT set by Kubernetes', async () => {
-    const surroundings = fakeSurroundings({ environment: { HEARSAY_PORT: 'tcp://10.0.0.1:80' } })
-    const { stderr } = await run(['agent', '--check'], surroundings)
+    const io = fakeProcessIo({ environment: { HEARSAY_PORT: 'tcp://10.0.0.1:80' } })
+    const { stderr } = await run(['agent', '--check'], io)
     expect(stderr).toContain('HEARSAY_PORT is ignored')
   })
 
@@ -150,13 +150,13 @@ describe('hearsay agent --check', () => {
       HEARSAY_HTTP_SERVICE_PORT_HTTP: '4001',
       HEARSAY_PORT_4001_TCP: 'tcp://10.0.0.1:4001',
     }
-    const { stderr } = await run(['agent', '--check'], fakeSurroundings({ environment }))
+    const { stderr } = await run(['agent', '--check'], fakeProcessIo({ environment }))
     expect(stderr).toBe('HEARSAY_NMAE is ignored: no setting has that name.\n')
   })
 
   test('prints a table on a terminal', async () => {
-    const surroundings = fakeSurroundings({ terminal: { columns: 100, rows: 40 } })
-    const { stdout } = await run(['agent', '--check', '--color', 'never'], surroundings)
+    const io = fakeProcessIo({ terminal: { columns: 100, rows: 40 } })
+    const { stdout } = await run(['agent', '--check', '--color', 'never'], io)
     expect(stdout).toMatch(/^NAME +VALUE +SOURCE\n/)
     expect(stdout).toMatch(/probeIntervalMs +1000 +profile lan/)
   })

@@ -2,7 +2,7 @@ import { MemberlistError } from '@hearsay/memberlist'
 import { CommanderError } from 'commander'
 import { runProgram } from '../../src/cli/program.ts'
 import { CommandFailure, failureOf } from '../../src/failure.ts'
-import { type FakeSurroundings, fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { type FakeSurroundings, fakeProcessIo } from '../fakes/fake-process-io.ts'
 
 export interface Ran {
   readonly exitCode: number
@@ -16,9 +16,9 @@ export interface Ran {
 /** Runs a command line within this process, as `main.ts` does. */
 export async function run(
   words: readonly string[],
-  surroundings: FakeSurroundings = fakeSurroundings(),
+  io: FakeSurroundings = fakeProcessIo(),
 ): Promise<Ran> {
-  const { stdout, stderr } = surroundings
+  const { stdout, stderr } = io
   const ran = (exitCode: number, failure?: CommandFailure): Ran => ({
     exitCode,
     stdout: stdout.text,
@@ -27,7 +27,7 @@ export async function run(
     failure,
   })
   try {
-    return ran(await runProgram(words, surroundings))
+    return ran(await runProgram(words, io))
   } catch (error) {
     if (error instanceof CommanderError) return ran(error.exitCode === 0 ? 0 : 2)
     // Told like any other failure, as `main` does it.

@@ -12,8 +12,8 @@ import { ask } from './ask.ts'
 import { FakeCluster } from './fake-cluster.ts'
 import { FakeInspector } from './fake-inspector.ts'
 import { FakeMemberlist } from './fake-memberlist.ts'
+import { FakeSink } from './fake-process-io.ts'
 import { FakeStore } from './fake-store.ts'
-import { FakeSink } from './fake-surroundings.ts'
 
 export interface ApiOptions {
   readonly list?: FakeMemberlist

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { run } from '../commands/run.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 
 const capture = fileURLToPath(
   new URL('../../../memberlist/test/fixtures/capture.pcap', import.meta.url),
@@ -45,8 +45,8 @@ describe('hearsay inspect', () => {
   test('reads hexadecimal or JSON lines from a file or stdin', async () => {
     const text = `${ping}\n\n{"hex": "${ping}", "more": "is ignored"}\n`
     const fromFile = await run(['inspect', fileOf(text)])
-    const fromStdin = await run(['inspect'], fakeSurroundings({ stdin: text }))
-    const asked = await run(['inspect', '-'], fakeSurroundings({ stdin: text }))
+    const fromStdin = await run(['inspect'], fakeProcessIo({ stdin: text }))
+    const asked = await run(['inspect', '-'], fakeProcessIo({ stdin: text }))
     for (const { exitCode, stdout } of [fromFile, fromStdin, asked]) {
       expect(exitCode).toBe(0)
       expect(lines(stdout)).toEqual([inspectedPing, inspectedPing])
@@ -105,11 +105,11 @@ describe('hearsay inspect', () => {
   })
 
   test('prints readable lines on a terminal', async () => {
-    const surroundings = fakeSurroundings({
+    const io = fakeProcessIo({
       terminal: { columns: 80, rows: 24 },
       environment: { NO_COLOR: '1' },
     })
-    const { stdout } = await run(['inspect', ping, 'ff'], surroundings)
+    const { stdout } = await run(['inspect', ping, 'ff'], io)
     expect(stdout).toBe(
       [
         '1  packet, 16 bytes',
@@ -139,8 +139,8 @@ describe('hearsay inspect', () => {
   ])(
     'fails when it is given the arguments %j and the input %j on stdin',
     async (words, stdin, message) => {
-      const surroundings = fakeSurroundings(stdin === undefined ? {} : { stdin })
-      const { exitCode, failure } = await run(['inspect', ...words], surroundings)
+      const io = fakeProcessIo(stdin === undefined ? {} : { stdin })
+      const { exitCode, failure } = await run(['inspect', ...words], io)
       expect(exitCode).toBe(2)
       expect(failure?.message).toContain(message)
     },

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { type Progress, withProgress } from '../../src/output/progress.ts'
-import { FakeSink } from '../fakes/fake-surroundings.ts'
+import { FakeSink } from '../fakes/fake-process-io.ts'
 
 const terminal = () => new FakeSink({ columns: 30, rows: 10 })
 

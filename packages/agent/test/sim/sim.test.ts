@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { run } from '../commands/run.ts'
-import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-sim-'))
 afterAll(() => {
@@ -128,18 +128,18 @@ describe('hearsay sim', () => {
     const report = join(folder, 'interrupted.html')
     const controller = new AbortController()
     controller.abort(new Error('SIGINT'))
-    const surroundings = fakeSurroundings({ interrupted: controller.signal })
-    const ran = await run(['sim', ...quick, '-o', 'json', '--report', report], surroundings)
+    const io = fakeProcessIo({ interrupted: controller.signal })
+    const ran = await run(['sim', ...quick, '-o', 'json', '--report', report], io)
     expect(ran.exitCode).toBe(130)
     expect(JSON.parse(ran.stdout)).toMatchObject({ runs: { planned: 5, finished: 0 } })
     expect(readFileSync(report, 'utf8')).toContain('It was interrupted: 0 of 5 runs')
   })
 
   test('shows a progress bar on a terminal', async () => {
-    const surroundings = fakeSurroundings({ terminal: { columns: 80, rows: 24 } })
-    Object.assign(surroundings.stderr, { isTTY: true, columns: 80 })
-    await run(['sim', ...quick, '--runs', '2', '--color', 'never'], surroundings)
-    expect(surroundings.stderr.text).toMatch(/\[[█░]{24}\] \d+ %, \d of 2 runs/)
+    const io = fakeProcessIo({ terminal: { columns: 80, rows: 24 } })
+    Object.assign(io.stderr, { isTTY: true, columns: 80 })
+    await run(['sim', ...quick, '--runs', '2', '--color', 'never'], io)
+    expect(io.stderr.text).toMatch(/\[[█░]{24}\] \d+ %, \d of 2 runs/)
   })
 
   test.each<[string[], string]>([

@@ -13,7 +13,7 @@ const pageSize = 200
 const maxPageSize = 1_000
 /** The maximum number of keys in the list. To see further keys, the user enters a prefix. */
 const maxListed = 5_000
-const foldersAtOnce = 50
+const folderBatchSize = 50
 
 export const keyApi = new KeyApi(client)
 
@@ -34,12 +34,12 @@ export const changed = signal<ReadonlySet<string>>(new Set())
 
 /** How many keys and folders to show. Both numbers grow when the user asks for more. */
 const wantedKeys = signal(pageSize)
-const wantedFolders = signal(foldersAtOnce)
+const wantedFolders = signal(folderBatchSize)
 export const canListMore = computed(() => hasMore.value && wantedKeys.value < maxListed)
 
 prefix.subscribe(() => {
   wantedKeys.value = pageSize
-  wantedFolders.value = foldersAtOnce
+  wantedFolders.value = folderBatchSize
   folders.value = undefined
 })
 
@@ -48,7 +48,7 @@ export function listMore(): void {
 }
 
 export function findMoreFolders(): void {
-  wantedFolders.value += foldersAtOnce
+  wantedFolders.value += folderBatchSize
 }
 
 /** The pause between polls of the key list: one second for each request that the list needs. */

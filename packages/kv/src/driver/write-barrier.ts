@@ -45,10 +45,10 @@ export class WriteBarrier {
   /**
    * Returns one promise for each peer, by name. A promise resolves with true once that peer has the
    * local writes whose sequence numbers are above `mark`, and with false if the peer confirms
-   * nothing for `patienceMs`. It also resolves with true if the peer goes away or the driver
+   * nothing for `timeoutMs`. It also resolves with true if the peer goes away or the driver
    * closes.
    */
-  wait(mark: number, patienceMs: number): Map<string, Promise<boolean>> {
+  wait(mark: number, timeoutMs: number): Map<string, Promise<boolean>> {
     const { driver } = this
     const { peers } = driver.replica
     driver.saver.save()
@@ -57,7 +57,7 @@ export class WriteBarrier {
       const receipts =
         this.receipts.get(peer) ?? new WriteReceipts(driver, this.lastWriteIn, peer.name, isPresent)
       this.receipts.set(peer, receipts)
-      return [peer.name, receipts.wait(mark, patienceMs)] as const
+      return [peer.name, receipts.wait(mark, timeoutMs)] as const
     })
     return new Map(waits)
   }
@@ -112,12 +112,12 @@ class WriteReceipts {
 
   /**
    * Waits for the peer to confirm the local writes after sequence number `mark`. Resolves with true
-   * once it has done so or is gone. Resolves with false if it confirms nothing for `patienceMs`.
+   * once it has done so or is gone. Resolves with false if it confirms nothing for `timeoutMs`.
    *
    * A timeout does not stop the transfer, and a new call does not restart the countdown. So during
    * one outage only the first calls wait, and later calls fail at once.
    */
-  wait(mark: number, patienceMs: number): Promise<boolean> {
+  wait(mark: number, timeoutMs: number): Promise<boolean> {
     const { clock } = this.driver.runtime
     return new Promise((resolve) => {
       const end = (isConfirmed: boolean): void => {
@@ -126,7 +126,7 @@ class WriteReceipts {
         resolve(isConfirmed)
       }
       const done = (): void => end(true)
-      const leftMs = (): number => Math.max(0, this.progressAt + patienceMs - clock.now())
+      const leftMs = (): number => Math.max(0, this.progressAt + timeoutMs - clock.now())
       // The check is deferred by one turn: if the event loop was blocked, the confirmation may
       // already be waiting in a socket.
       const arm = (): (() => void) => clock.after(leftMs(), () => clock.defer(check), true)

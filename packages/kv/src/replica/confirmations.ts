@@ -6,7 +6,7 @@ import type { ReplicaPeer } from './peers.ts'
 import { PendingMap } from './pending-map.ts'
 import { versionText, type Write } from './write.ts'
 
-const ASKED_AT_ONCE = 1_024
+const REQUEST_BATCH_SIZE = 1_024
 
 /** A local write that is waiting for confirmations from other members. */
 interface PendingWrite {
@@ -139,7 +139,7 @@ export class WriteConfirmations {
     for (const pending of this.open.values()) {
       if (at.now - pending.startedAt > kvLimits.askMs) this.open.delete(pending.write.digest)
       else if (pending.isStored && at.now >= pending.nextAskAt) due.push(pending)
-      if (due.length >= ASKED_AT_ONCE) break
+      if (due.length >= REQUEST_BATCH_SIZE) break
     }
     if (due.length === 0) return
     for (const pending of due) {

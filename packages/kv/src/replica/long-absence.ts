@@ -16,12 +16,12 @@ const USUAL_DROPS_PART = 0.1
  * The maximum number of keys to drop or rewrite at once, so that the event loop is not blocked. The
  * next comparison finds the rest.
  */
-const KEYS_AT_ONCE = 50_000
+const KEY_BATCH_SIZE = 50_000
 /**
  * Suppose that a peer seems to have lost one of our values. Another peer may yet prove that the key
  * was deleted. We wait at least this long for that proof before we write the value again.
  */
-const PATIENCE_MS = 20_000
+const TIMEOUT_MS = 20_000
 
 /** The result of a comparison with a peer. */
 export interface Findings {
@@ -138,13 +138,13 @@ export class LongAbsence {
     if (peer.doubtedSince === undefined) {
       const old = absent
         .filter((write) => state.isOld(write, time) || state.isAhead(write, time))
-        .slice(0, KEYS_AT_ONCE)
+        .slice(0, KEY_BATCH_SIZE)
       if (old.length > 0) this.drop(peer, old)
       for (const write of absent) if (write.isHeld) this.explained.add(write)
       return old.length === absent.length
     }
     const isCaughtUpWithAll = peers.all.every(({ isCaughtUpWith }) => isCaughtUpWith)
-    if (at.now - peer.doubtedSince < PATIENCE_MS || !isCaughtUpWithAll) return false
+    if (at.now - peer.doubtedSince < TIMEOUT_MS || !isCaughtUpWithAll) return false
     const doubted = absent.filter((write) => !this.explained.has(write))
     if (doubted.length > 0) this.keep(peer, doubted)
     return false
@@ -187,7 +187,7 @@ export class LongAbsence {
 
   private keep(peer: ReplicaPeer, writes: readonly Write[]): void {
     const { core } = this
-    for (const write of writes.slice(0, KEYS_AT_ONCE)) {
+    for (const write of writes.slice(0, KEY_BATCH_SIZE)) {
       core.counters.rewritten++
       core.state.rewrite(write, core.time)
     }

@@ -1,7 +1,7 @@
 /**
  * A set of positive integers, stored as sorted ranges that do not touch: [1, 40, 42, 42, 50, 61].
  *
- * The methods that add numbers take a maximum number of ranges, `most`. A number that would need a
+ * The methods that add numbers take a maximum number of ranges, `max`. A number that would need a
  * further range is ignored.
  */
 export class NumberRanges {
@@ -46,7 +46,7 @@ export class NumberRanges {
     return count
   }
 
-  add(low: number, high: number, most: number): void {
+  add(low: number, high: number, max: number): void {
     const { ends } = this
     const last = ends.length - 1
     if (last > 0 && low >= ends[last - 1] && low <= ends[last] + 1) {
@@ -57,7 +57,7 @@ export class NumberRanges {
     let after = first
     while (after < ends.length && ends[after] <= high + 1) after += 2
     if (after === first) {
-      if (this.count < most) ends.splice(first, 0, low, high)
+      if (this.count < max) ends.splice(first, 0, low, high)
       return
     }
     const joinedLow = Math.min(low, ends[first])
@@ -65,9 +65,9 @@ export class NumberRanges {
     ends.splice(first, after - first, joinedLow, joinedHigh)
   }
 
-  addAll(other: NumberRanges, most: number): void {
+  addAll(other: NumberRanges, max: number): void {
     for (let index = 0; index < other.ends.length; index += 2) {
-      this.add(other.ends[index], other.ends[index + 1], most)
+      this.add(other.ends[index], other.ends[index + 1], max)
     }
   }
 

@@ -15,8 +15,8 @@ const PUSH_MS = 5
  * Large clusters push less often. With 8 peers the interval is `PUSH_MS`, with 16 it is twice that,
  * and so on. With fewer peers, a push waits only for the previous push to finish.
  */
-const PUSHES_AT_ONCE = 8
-const FORGOTTEN_AT_ONCE = 1_000
+const PUSH_BATCH_SIZE = 8
+const FORGET_BATCH_SIZE = 1_000
 /**
  * How many push messages are sent to a member before we wait for their delivery. `drain` has no
  * such limit.
@@ -93,7 +93,7 @@ export class Pushes {
   private flushTo(peer: ReplicaPeer): void {
     const { core } = this
     if (peer.isPushing || peer.pushed >= this.count) return
-    const intervalMs = PUSH_MS * Math.floor(core.peers.pushTargets.length / PUSHES_AT_ONCE)
+    const intervalMs = PUSH_MS * Math.floor(core.peers.pushTargets.length / PUSH_BATCH_SIZE)
     const waitMs = intervalMs - (core.at.now - peer.lastPushAt)
     if (waitMs <= 0) this.push(peer)
     else if (!this.isArmed) {
@@ -164,7 +164,7 @@ export class Pushes {
     const places = this.core.peers.pushTargets.map(({ pushed }) => pushed)
     const next = isTooLong ? this.count : Math.min(this.count, ...places)
     const gone = Math.max(0, next - this.passed)
-    if (gone < this.writes.length && gone < FORGOTTEN_AT_ONCE) return
+    if (gone < this.writes.length && gone < FORGET_BATCH_SIZE) return
     this.writes.splice(0, gone)
     this.passed += gone
   }

@@ -60,9 +60,9 @@ function encodeTable(
   length: number,
 ): { start: number; bytes: Buffer } {
   const data = encodeBlock(pairs)
-  const mostBytes = data.length + 4 + INDEX_BYTES + FOOTER_BYTES
-  const start = Math.max(0, length - mostBytes)
-  const writer = new ByteWriter(mostBytes)
+  const maxBytes = data.length + 4 + INDEX_BYTES + FOOTER_BYTES
+  const start = Math.max(0, length - maxBytes)
+  const writer = new ByteWriter(maxBytes)
   /** Appends a block and its checksum. Returns the block's encoded position and size. */
   const add = (content: Uint8Array): Buffer => {
     const place = new ByteWriter().uint(start + writer.length).uint(content.length - 1)

@@ -5,7 +5,7 @@ import { type Selection, type Subscription, selects } from './subscriptions.ts'
 interface WatcherSource {
   readonly log: ChangeLog
   readonly selection: Selection
-  page(after: string | undefined, most: number): { entries: Entry[]; next: string | undefined }
+  page(after: string | undefined, max: number): { entries: Entry[]; next: string | undefined }
   reset(): void
   closed(watcher: Watcher): void
 }

@@ -11,12 +11,12 @@ export interface Field<Value> {
 
 export type ValueOf<Of> = Of extends Field<infer Value> ? Value : never
 
-export function uint(most = Number.MAX_SAFE_INTEGER): Field<number> {
-  return { write: (writer, value) => writer.uint(value), read: (reader) => reader.uint(most) }
+export function uint(max = Number.MAX_SAFE_INTEGER): Field<number> {
+  return { write: (writer, value) => writer.uint(value), read: (reader) => reader.uint(max) }
 }
 
-export function text(mostBytes: number): Field<string> {
-  return { write: (writer, value) => writer.text(value), read: (reader) => reader.text(mostBytes) }
+export function text(maxBytes: number): Field<string> {
+  return { write: (writer, value) => writer.text(value), read: (reader) => reader.text(maxBytes) }
 }
 
 export const flag: Field<boolean> = {
@@ -38,17 +38,17 @@ export function times<Value>(count: number, { write, read }: Field<Value>): Fiel
 }
 
 /**
- * A list, encoded as a count followed by the values. Each value takes at least `leastBytes`, so
+ * A list, encoded as a count followed by the values. Each value takes at least `minBytes`, so
  * reading fails at once if the count is too large for the remaining bytes.
  */
-export function list<Value>({ write, read }: Field<Value>, leastBytes = 1): Field<Value[]> {
+export function list<Value>({ write, read }: Field<Value>, minBytes = 1): Field<Value[]> {
   return {
     write: (writer, values) => {
       writer.uint(values.length)
       for (const value of values) write(writer, value)
     },
     read: (reader) => {
-      const count = reader.count(leastBytes)
+      const count = reader.count(minBytes)
       const values: Value[] = []
       for (let index = 0; index < count && !reader.failed; index++) values.push(read(reader))
       return values

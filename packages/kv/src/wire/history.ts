@@ -13,7 +13,7 @@ import { originId } from './write.ts'
  * must not touch, so every gap after the first is at least 2. `length` is the number of values in
  * the range, minus one. For example, 1-3 and 7 are encoded as 2 | 1 2 | 4 0.
  */
-export const ranges = (most: number): Field<NumberRanges> => ({
+export const ranges = (max: number): Field<NumberRanges> => ({
   write: (writer, { count, all }) => {
     writer.uint(count)
     let before = 0
@@ -25,7 +25,7 @@ export const ranges = (most: number): Field<NumberRanges> => ({
   },
   read: (reader) => {
     const count = reader.count(2)
-    if (count > most) reader.fail()
+    if (count > max) reader.fail()
     const ends: number[] = []
     let before = 0
     for (let index = 0; index < count && !reader.failed; index++) {

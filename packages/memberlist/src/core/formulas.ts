@@ -35,11 +35,11 @@ export function suspicionTimeoutMs(
  * How many confirmations bring a suspicion's timeout down to its minimum. Go's `suspectNode`
  * expects `multiplier` minus 2. Every member except the accuser and the suspect can confirm. If the
  * cluster is too small to provide Go's number, the result is 0, as in Go.
- * @param least raises Go's number to this, but not beyond the number of members that can confirm
+ * @param min raises Go's number to this, but not beyond the number of members that can confirm
  */
-export function expectedConfirmations(multiplier: number, members: number, least: number): number {
+export function expectedConfirmations(multiplier: number, members: number, min: number): number {
   const others = Math.max(0, members - 2)
-  const wanted = Math.max(multiplier - 2, Math.min(least, others))
+  const wanted = Math.max(multiplier - 2, Math.min(min, others))
   return others < wanted ? 0 : wanted
 }
 

@@ -66,7 +66,7 @@ export const linkLimits = {
   /** How many subscriptions we announce to a peer of protocol version 1. */
   firstVersionSubscriptions: 65_536,
   /** How many subscriptions we announce to a peer per round trip. */
-  subscriptionsAtOnce: 2_000,
+  subscriptionBatchSize: 2_000,
   /** The longest wait for the peers to confirm a subscription. */
   confirmMs: 2_000,
   /** The maximum number of open links. Opening another closes the least recently used one. */

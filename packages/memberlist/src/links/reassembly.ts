@@ -83,8 +83,8 @@ export class Reassembly {
   private begin(link: Link, lane: number, bytes: number): PartialFrame | undefined {
     const { lanes, frameBytes, headersBytes } = this.limits
     // From version 3 on, a frame may also have headers and a few more bytes of framing.
-    const mostBytes = frameBytes + (link.version < 3 ? 0 : headersBytes + ITEM_BYTES)
-    if (lane >= lanes || bytes > mostBytes) return undefined
+    const maxBytes = frameBytes + (link.version < 3 ? 0 : headersBytes + ITEM_BYTES)
+    if (lane >= lanes || bytes > maxBytes) return undefined
     const frame: PartialFrame = {
       link,
       lane,

@@ -134,7 +134,7 @@ async function resolveService(
 }
 
 export async function mapBounded<Item, Result>(
-  atOnce: number,
+  concurrency: number,
   items: readonly Item[],
   run: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {
@@ -143,6 +143,6 @@ export async function mapBounded<Item, Result>(
   const worker = async (): Promise<void> => {
     for (const [index, item] of waiting) results[index] = await run(item)
   }
-  await Promise.all(Array.from({ length: Math.min(atOnce, items.length) }, worker))
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker))
   return results
 }

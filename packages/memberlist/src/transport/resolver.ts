@@ -71,8 +71,8 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
       withNameServers(options, signal, async (servers) => {
         const direct = servers.resolveSrv(name)
         if (name.endsWith('.')) return await direct
-        const patience = wait(patienceMs, undefined, { ref: false })
-        const early = await Promise.race([direct.catch(() => undefined), patience])
+        const timeout = wait(patienceMs, undefined, { ref: false })
+        const early = await Promise.race([direct.catch(() => undefined), timeout])
         if (early !== undefined) return early
         const domains = options.search ?? (options.servers ? [] : await searchDomains())
         const searched = searchServices(servers, name, domains, signal)

@@ -184,12 +184,12 @@ export class ByteReader {
   }
 
   /**
-   * Reads a varint, and fails if it exceeds `most`. Only the shortest encoding is accepted, so each
+   * Reads a varint, and fails if it exceeds `max`. Only the shortest encoding is accepted, so each
    * number has exactly one encoding.
    */
-  uint(most = Number.MAX_SAFE_INTEGER): number {
+  uint(max = Number.MAX_SAFE_INTEGER): number {
     // The fast path, since most numbers fit into one byte.
-    if (this.left > 0 && this.buffer[this.position] < 0x80 && this.buffer[this.position] <= most) {
+    if (this.left > 0 && this.buffer[this.position] < 0x80 && this.buffer[this.position] <= max) {
       return this.buffer[this.position++]
     }
     let value = 0
@@ -199,7 +199,7 @@ export class ByteReader {
       if (this.failed) return 0
       value += (byte & 0x7f) * scale
       if (byte < 0x80) {
-        if ((byte === 0 && read > 1) || value > most) break
+        if ((byte === 0 && read > 1) || value > max) break
         return value
       }
       scale *= 128
@@ -236,8 +236,8 @@ export class ByteReader {
   }
 
   /** Reads length-prefixed bytes, and returns a view of them. */
-  bytes(most: number): Uint8Array {
-    return this.raw(this.uint(most))
+  bytes(max: number): Uint8Array {
+    return this.raw(this.uint(max))
   }
 
   rest(): Uint8Array {
@@ -245,8 +245,8 @@ export class ByteReader {
   }
 
   /** Reads length-prefixed UTF-8 text. */
-  text(most: number): string {
-    const length = this.uint(most)
+  text(max: number): string {
+    const length = this.uint(max)
     if (length === 0) return ''
     const { buffer, position } = this
     if (length <= SHORT_TEXT && length <= this.left) {
@@ -266,10 +266,10 @@ export class ByteReader {
   }
 
   /**
-   * Reads a count of items, each of which needs at least `leastBytes`. Fails if that many items
+   * Reads a count of items, each of which needs at least `minBytes`. Fails if that many items
    * cannot fit into the unread input. The count's own bytes are included in that input.
    */
-  count(leastBytes: number): number {
-    return this.uint(Math.floor(this.left / leastBytes))
+  count(minBytes: number): number {
+    return this.uint(Math.floor(this.left / minBytes))
   }
 }

@@ -63,9 +63,9 @@ export function writeUserStreamHeader(writer: Writer, length: number, sender?: U
  * Encodes a user message for a stream. Omits the sender's name if that could exceed the size limit.
  */
 export function encodeUserStream(payload: Uint8Array, sender: Uint8Array): Uint8Array {
-  const mostBytes = payload.length + OVERHEAD_BYTES
-  const writer = new Writer(mostBytes)
-  const fits = mostBytes <= limits.encryptedStreamBytes
+  const maxBytes = payload.length + OVERHEAD_BYTES
+  const writer = new Writer(maxBytes)
+  const fits = maxBytes <= limits.encryptedStreamBytes
   writeUserStreamHeader(writer, payload.length, fits ? sender : undefined)
   writer.raw(payload)
   return writer.view()

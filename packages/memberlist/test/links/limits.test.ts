@@ -41,7 +41,7 @@ it('a link never sends a frame that the peer rejects, whatever calls and argumen
     frameBytes: 3_024,
     partBytes: 100,
     subscriptions: 4,
-    subscriptionsAtOnce: 2,
+    subscriptionBatchSize: 2,
   }
   const calls = fc.array(call, { minLength: 20, maxLength: 40 })
   fc.assert(
@@ -72,7 +72,7 @@ it('a link never sends a frame that the peer rejects, whatever calls and argumen
 
 describe('when a member subscribes to a large number of topics,', () => {
   it('it sends the subscriptions in batches so that a request can get through, and misses no message in the meantime', () => {
-    const { network, a, b } = linked({ subscriptionsAtOnce: 10 })
+    const { network, a, b } = linked({ subscriptionBatchSize: 10 })
     for (const name of names(500)) b.subscribe(name)
     for (const name of names(500)) a.publish(name, name)
     b.ask('a', 'one')
@@ -87,7 +87,7 @@ describe('when a member subscribes to a large number of topics,', () => {
     { tags: 'slow' },
     (version) => {
       for (let delayMs = 0; delayMs < 200; delayMs += 10) {
-        const { network, a, b } = linked({ subscriptionsAtOnce: 10 }, version)
+        const { network, a, b } = linked({ subscriptionBatchSize: 10 }, version)
         for (const name of names(55)) b.subscribe(name)
         a.publish('t54', 'last')
         network.run(delayMs)

@@ -130,7 +130,7 @@ describe('two members on the same machine', () => {
   ])('connect over a Unix socket instead of TCP, %s', async (_what, keys) => {
     const [a, b] = [await side(keys), await side(keys)]
     const nobodys = 1
-    b.port.listenNear(HOST, nobodys)
+    b.port.listenOnUnixSocket(HOST, nobodys)
     const link = await dial(a, { ...b, number: nobodys })
     const heard = frames(await b.accepted(), 1)
     link?.write(framed('near'))
@@ -139,7 +139,7 @@ describe('two members on the same machine', () => {
 
   it('fall back to TCP if a process with a different gossip key is listening on the Unix socket', async () => {
     const [a, b, stranger] = [await side([one]), await side([one]), await side([two])]
-    stranger.port.listenNear(HOST, b.number)
+    stranger.port.listenOnUnixSocket(HOST, b.number)
     const link = await dial(a, b)
     const heard = frames(await b.accepted(), 1)
     link?.write(framed('all the same'))

@@ -66,7 +66,7 @@ describe('a message that is published before a new subscription has reached the 
   it.each([2, 9])(
     'is delivered in order if the subscriber subscribed to all %i topics at once',
     (count) => {
-      const { network, a, b } = linked({ subscriptionsAtOnce: 2 })
+      const { network, a, b } = linked({ subscriptionBatchSize: 2 })
       for (const topic of range(count)) b.subscribe(`t${topic}`)
       for (const number of range(30)) a.publish(`t${number % count}`, `${number}`)
       network.run(1_000)
@@ -76,7 +76,7 @@ describe('a message that is published before a new subscription has reached the 
 })
 
 it('messages are resent in order after a reconnect, however many subscriptions there are', () => {
-  const { network, a, b } = linked({ subscriptionsAtOnce: 2 })
+  const { network, a, b } = linked({ subscriptionBatchSize: 2 })
   for (const topic of range(9)) b.subscribe(`t${topic}`)
   network.run(1_000)
   for (const end of [...a.ends, ...b.ends]) end.reset()
@@ -89,7 +89,7 @@ describe('the confirmation of a subscription', () => {
   it.each([1, 2, 3, 4, 5])(
     'arrives once a peer of link version %i has registered the subscription',
     (version) => {
-      const { network, a, b } = linked({ subscriptionsAtOnce: 2 }, version)
+      const { network, a, b } = linked({ subscriptionBatchSize: 2 }, version)
       for (const topic of range(9)) b.subscribe(`t${topic}`)
       b.links.confirm(network.now, 't8', () => a.publish('t8', 'later'))
       network.run(1_000)

@@ -39,7 +39,7 @@ const smallLimits: Partial<LinkLimits> = {
   logBytes: 600,
   waitingBytes: 100,
   partBytes: 20,
-  subscriptionsAtOnce: 2,
+  subscriptionBatchSize: 2,
   windowBytes: 100,
   reassemblyBytes: 400,
   frameBytes: 300,

@@ -1,4 +1,4 @@
-import { bytesOf, LEAST_MESSAGE_BYTES, type UserMessage } from '../world/application.ts'
+import { bytesOf, MIN_MESSAGE_BYTES, type UserMessage } from '../world/application.ts'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 import type { Perform } from './director.ts'
@@ -54,7 +54,7 @@ function newMessage(world: World, from: SimulatedMember, bytes: number): UserMes
     id: world.userMessages.length,
     from: from.index,
     at: world.now,
-    bytes: Math.max(LEAST_MESSAGE_BYTES, bytes),
+    bytes: Math.max(MIN_MESSAGE_BYTES, bytes),
     audience,
     reachedAt: new Float64Array(world.capacity).fill(Number.NaN),
   }

@@ -24,7 +24,7 @@ export interface PoolOptions {
 }
 
 /** How long we wait for a run to stop after an abort, before we terminate its thread. */
-const PATIENCE_MS = 10_000
+const TIMEOUT_MS = 10_000
 
 /**
  * Runs all jobs in parallel threads, and reports each outcome as it arrives, in any order. Resolves
@@ -148,12 +148,12 @@ function ask(
   onShare: (share: number) => void,
 ): Promise<FromWorker | undefined> {
   return new Promise((resolve, reject) => {
-    let patience: NodeJS.Timeout | undefined
+    let timeout: NodeJS.Timeout | undefined
     const onAbort = () => {
-      patience = setTimeout(() => settle(undefined), PATIENCE_MS)
+      timeout = setTimeout(() => settle(undefined), TIMEOUT_MS)
     }
     const settle = (outcome: FromWorker | Error | undefined) => {
-      clearTimeout(patience)
+      clearTimeout(timeout)
       signal?.removeEventListener('abort', onAbort)
       worker.off('message', onMessage)
       worker.off('error', onError)

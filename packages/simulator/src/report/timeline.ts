@@ -74,8 +74,8 @@ export function subjectOf({ violations, measures }: RunResult): number | undefin
   if (named !== undefined) return named
   const [crash] = measures.crashes
   if (crash !== undefined) return crash.member
-  const most = Math.max(0, ...measures.wronglyFailed)
-  return most === 0 ? undefined : measures.wronglyFailed.indexOf(most)
+  const max = Math.max(0, ...measures.wronglyFailed)
+  return max === 0 ? undefined : measures.wronglyFailed.indexOf(max)
 }
 
 /** Records a run. Pass `observe` to simulate(), then call `finish`. */

@@ -98,7 +98,7 @@ function drawDelays(draws: Generator): Step[] {
 
 function drawNetwork(draws: Generator): Network {
   const isOn = (probability: number): boolean => draws.chance(probability)
-  const few = (most: number): number => draws.between(0, most)
+  const few = (max: number): number => draws.between(0, max)
   return {
     loss: isOn(0.5) ? few(0.3) : 0,
     burst: isOn(0.3)

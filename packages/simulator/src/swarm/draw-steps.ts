@@ -4,19 +4,19 @@ import type { Choice, Standstill, Step } from '../scenario.ts'
 type UntimedStep = Step extends infer Each ? (Each extends Step ? Omit<Each, 'at'> : never) : never
 
 /**
- * A kind of fault. `probability` is the chance that a run has it at all, `most` is the maximum
+ * A kind of fault. `probability` is the chance that a run has it at all, `max` is the maximum
  * number of times that it occurs in a run, and `draw` draws one occurrence.
  */
 interface FaultKind {
   readonly probability: number
-  readonly most: number
+  readonly max: number
   readonly draw: (draws: Generator, nodes: number) => UntimedStep
 }
 
 const kinds: readonly FaultKind[] = [
   {
     probability: 0.5,
-    most: 6,
+    max: 6,
     draw: (draws, nodes) => ({
       do: 'crash',
       who: some(draws, nodes, 0.3),
@@ -26,7 +26,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.1,
-    most: 2,
+    max: 2,
     draw: (draws) => ({
       do: 'restart-all',
       downMs: draws.whole(100, 20_000),
@@ -36,7 +36,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.4,
-    most: 6,
+    max: 6,
     draw: (draws, nodes) => ({
       do: 'pause',
       who: some(draws, nodes, 0.5),
@@ -46,7 +46,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.2,
-    most: 2,
+    max: 2,
     draw: (draws, nodes) => ({
       do: 'stutter',
       who: some(draws, nodes, 0.5),
@@ -58,7 +58,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.2,
-    most: 3,
+    max: 3,
     draw: (draws, nodes) => ({
       do: 'slow',
       who: some(draws, nodes, 0.5),
@@ -68,7 +68,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.4,
-    most: 3,
+    max: 3,
     draw: (draws, nodes) => ({
       do: 'partition',
       who: some(draws, nodes, 0.9),
@@ -78,7 +78,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.3,
-    most: 3,
+    max: 3,
     draw: (draws, nodes) => ({
       do: 'lossy',
       who: some(draws, nodes, 0.5),
@@ -92,7 +92,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.2,
-    most: 3,
+    max: 3,
     draw: (draws, nodes) => ({
       do: 'lossy-link',
       from: some(draws, nodes, 0.5),
@@ -103,7 +103,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.2,
-    most: 2,
+    max: 2,
     draw: (draws) => ({
       do: 'network',
       change: { loss: draws.between(0.2, 0.95), delayMs: [1, draws.whole(10, 1_000)] },
@@ -112,7 +112,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.25,
-    most: 3,
+    max: 3,
     draw: (draws, nodes) => ({
       do: 'clock-jump',
       who: some(draws, nodes, 0.5),
@@ -122,7 +122,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.25,
-    most: 2,
+    max: 2,
     draw: (draws) => ({
       do: 'forge',
       who: { draw: 1 },
@@ -132,7 +132,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.6,
-    most: 5,
+    max: 5,
     draw: (draws, nodes) => ({
       do: 'broadcast',
       who: some(draws, nodes, 0.3),
@@ -142,7 +142,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.3,
-    most: 4,
+    max: 4,
     draw: (draws, nodes) => ({
       do: 'send',
       who: { draw: 1 },
@@ -153,17 +153,17 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.4,
-    most: 5,
+    max: 5,
     draw: (draws, nodes) => ({
       do: 'update-meta',
       who: some(draws, nodes, 0.5),
       bytes: draws.pick([0, 10, 100, 300]),
     }),
   },
-  { probability: 0.3, most: 3, draw: (draws) => ({ do: 'join', count: draws.whole(1, 3) }) },
+  { probability: 0.3, max: 3, draw: (draws) => ({ do: 'join', count: draws.whole(1, 3) }) },
   {
     probability: 0.3,
-    most: 3,
+    max: 3,
     draw: (draws, nodes) => ({
       do: 'leave',
       who: some(draws, nodes, 0.2),
@@ -172,7 +172,7 @@ const kinds: readonly FaultKind[] = [
   },
   {
     probability: 0.1,
-    most: 1,
+    max: 1,
     draw: (draws) => ({
       do: 'rolling-upgrade',
       everyMs: draws.whole(500, 10_000),
@@ -194,9 +194,9 @@ export function drawSteps(
   withLiars: boolean,
 ): Step[] {
   const steps: Step[] = []
-  for (const { probability, most, draw } of kinds) {
+  for (const { probability, max, draw } of kinds) {
     if (!draws.chance(probability)) continue
-    for (let left = draws.whole(1, most); left > 0; left--) {
+    for (let left = draws.whole(1, max); left > 0; left--) {
       const at = draws.whole(0, Math.floor(safetyMs * 0.9))
       const what = draw(draws, nodes)
       if (withLiars || what.do !== 'forge') steps.push({ at, ...what })
@@ -209,9 +209,9 @@ function timeOf({ at }: Step): number {
   return typeof at === 'number' ? at : at[0]
 }
 
-/** Chooses either one member, or up to the share `most` of all members. */
-function some(draws: Generator, nodes: number, most: number): Choice {
-  return { draw: draws.chance(0.4) ? 1 : draws.whole(1, Math.max(1, Math.floor(nodes * most))) }
+/** Chooses either one member, or up to the share `max` of all members. */
+function some(draws: Generator, nodes: number, max: number): Choice {
+  return { draw: draws.chance(0.4) ? 1 : draws.whole(1, Math.max(1, Math.floor(nodes * max))) }
 }
 
 /**

@@ -107,7 +107,7 @@ export function bytesOf(message: UserMessage): Uint8Array {
   return bytes
 }
 
-export const LEAST_MESSAGE_BYTES = HEADER_BYTES
+export const MIN_MESSAGE_BYTES = HEADER_BYTES
 
 function writeNumber(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value

@@ -56,9 +56,9 @@ export class Named<Item extends { readonly isInUse: boolean }> {
     return this.kept.values()
   }
 
-  /** @param least a new sweep begins only if at least this many objects are held strongly */
-  private advanceSweep(least: number, steps: number): void {
-    if (this.kept.size >= least) this.sweep ??= { names: this.kept.keys(), left: this.kept.size }
+  /** @param min a new sweep begins only if at least this many objects are held strongly */
+  private advanceSweep(min: number, steps: number): void {
+    if (this.kept.size >= min) this.sweep ??= { names: this.kept.keys(), left: this.kept.size }
     const { sweep } = this
     if (sweep === undefined) return
     for (let step = 0; step < steps && sweep.left > 0; step++, sweep.left--) {

@@ -334,13 +334,13 @@ function timeoutsOf(
   const read = (
     option: keyof Timeouts,
     variable: string,
-    least = 0,
-    most = LONGEST_TIMEOUT_MS,
+    min = 0,
+    max = LONGEST_TIMEOUT_MS,
   ): number => {
     const given = options[option] ?? (environment[variable]?.trim() || defaultTimeouts[option])
     const timeoutMs = Number(given)
-    if (timeoutMs >= least && timeoutMs <= most) return timeoutMs
-    const takes = `milliseconds from ${least} to ${most}`
+    if (timeoutMs >= min && timeoutMs <= max) return timeoutMs
+    const takes = `milliseconds from ${min} to ${max}`
     return refuse(`\`${option}\` (${variable})`, takes, String(given))
   }
   const hasLeaseMs = Boolean(options.leaseMs ?? environment['HEARSAY_LEASE_MS']?.trim())

@@ -13,7 +13,7 @@ const STEP = 16
  * How many items `FirstItems` collects beyond its limit before it sorts them and drops the excess.
  * Sorting this many takes about a millisecond.
  */
-const SORTED_AT_ONCE = 1_000
+const SORT_BATCH_SIZE = 1_000
 const MAX_WAITING = 64
 
 /** Visits every item in short time slices, so that the application's own work runs in between. */
@@ -61,7 +61,7 @@ export class OneAtATime {
    * Queues the work. It is skipped if the requester has given up before the work can start.
    * @throws HearsayError ERR_OVERLOAD
    */
-  run<Result>(asking: Asking, work: () => Promise<Result>): Promise<Result | undefined> {
+  run<Result>(context: Asking, work: () => Promise<Result>): Promise<Result | undefined> {
     if (this.waiting >= MAX_WAITING) {
       throw new HearsayError(
         'ERR_OVERLOAD',
@@ -69,7 +69,7 @@ export class OneAtATime {
       )
     }
     this.waiting++
-    const result = this.last.then(() => (asking.isGone === true ? undefined : work()))
+    const result = this.last.then(() => (context.isGone === true ? undefined : work()))
     const next = (): Promise<void> => {
       this.waiting--
       return nextTurn(this.clock)
@@ -102,7 +102,7 @@ export class FirstItems<Item> {
 
   add(item: Item): void {
     this.seen++
-    if (this.kept.push(item) >= this.limit + SORTED_AT_ONCE) this.trim()
+    if (this.kept.push(item) >= this.limit + SORT_BATCH_SIZE) this.trim()
   }
 
   private trim(): void {

@@ -71,12 +71,12 @@ export class MapAccess {
       const isOpen = maps.isOpen(name.toWellFormed())
       return { hasMaps: node.isStarted && node.phase === 'ready', isOpen }
     })
-    node.requests.handle(MAP, isRequest, async (request, asking) => {
+    node.requests.handle(MAP, isRequest, async (request, context) => {
       checkName(request.map)
       const map = maps.get(request.map)
       const others = map.size === 0 && { otherMaps: this.someNames() }
       const answer = await (request.action === 'list'
-        ? turns.run(asking, () => this.list(map, request))
+        ? turns.run(context, () => this.list(map, request))
         : this.change(map, request))
       return { ...answer, ...others }
     })
@@ -97,8 +97,8 @@ export class MapAccess {
     }
     // Add a second to the timeout, because a write waits that long for another process to confirm
     // it.
-    const asking = this.node.requests.ask(member, MAP, request, { timeoutMs: timeoutMs + 1_000 })
-    return (await asking.catch(rethrowCause)) as MapAnswer
+    const context = this.node.requests.ask(member, MAP, request, { timeoutMs: timeoutMs + 1_000 })
+    return (await context.catch(rethrowCause)) as MapAnswer
   }
 
   /** Whether any application process has joined the cluster. Agents do not count. */

@@ -37,7 +37,7 @@ export interface OverviewFilter extends Partial<Pick<Query, 'search' | 'troubled
   readonly lists?: readonly ListName[]
 }
 
-export const overviewLimits = { rows: 1_000, mostRows: 5_000, timeoutMs: 2_000 } as const
+export const overviewLimits = { rows: 1_000, maxRows: 5_000, timeoutMs: 2_000 } as const
 
 const OVERVIEW = 'hearsay:overview'
 
@@ -51,9 +51,9 @@ export class Overviews {
   constructor(node: ClusterNode, sources: ReportSources) {
     this.node = node
     const turns = new OneAtATime(node.clock)
-    node.requests.handle(OVERVIEW, isQuery, (query, asking) => {
-      const limit = Math.min(query.limit, overviewLimits.mostRows)
-      return turns.run(asking, () => ownReport(node, sources, { ...query, limit }))
+    node.requests.handle(OVERVIEW, isQuery, (query, context) => {
+      const limit = Math.min(query.limit, overviewLimits.maxRows)
+      return turns.run(context, () => ownReport(node, sources, { ...query, limit }))
     })
   }
 
@@ -167,8 +167,8 @@ function queryOf(options: OverviewOptions, filter: OverviewFilter): Query {
   if (typeof prefix !== 'string') {
     throw new HearsayError('ERR_CONFIG', `overview takes prefix as text, not ${typeof prefix}.`)
   }
-  if (!Number.isInteger(limit) || limit < 1 || limit > overviewLimits.mostRows) {
-    const text = `overview takes a limit from 1 to ${overviewLimits.mostRows}, not: ${shown(limit)}`
+  if (!Number.isInteger(limit) || limit < 1 || limit > overviewLimits.maxRows) {
+    const text = `overview takes a limit from 1 to ${overviewLimits.maxRows}, not: ${shown(limit)}`
     throw new HearsayError('ERR_CONFIG', text)
   }
   const [locks, singletons, objects, jobs] = listNames.map((name) => lists.includes(name))

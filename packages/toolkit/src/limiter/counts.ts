@@ -184,21 +184,21 @@ export class Counts {
     }
     const known = isReset ? undefined : existing
     const before = known?.count ?? 0
-    const most = limitOf(take)
+    const max = limitOf(take)
     const allowed = before + cost <= limit
     const count = allowed ? countAfter(before, take) : before
     const keepsTime = known !== undefined && operation !== 'extend'
     const endsAt = keepsTime ? known.endsAt : now + windowMs
-    const isNews = isReset || count < before || (before < most && count >= most)
+    const isNews = isReset || count < before || (before < max && count >= max)
     const isUrgentNews = isReset && isUrgent(existing, setAt, take)
     if (isReset) {
       setAt = at ?? this.logicalClock.next(now)
       this.reset(now, key, setAt, TOMBSTONE_MS)
     }
     if (operation !== 'delete' && (operation !== 'add' || count !== before)) {
-      const window = known ?? { count, endsAt, setAt, version: 0, limit: most }
+      const window = known ?? { count, endsAt, setAt, version: 0, limit: max }
       window.count = count
-      if (most !== UNKNOWN) window.limit = most
+      if (max !== UNKNOWN) window.limit = max
       window.endsAt = endsAt
       window.version += Math.max(1, Math.abs(count - before))
       if (known === undefined) this.entries.set(now, key, window)

@@ -111,7 +111,7 @@ export class Reserves {
    * go to the key's owner without such a request.
    * @param holders the number of reserves for this key that can exist at the same time
    */
-  refill(take: TakeRequest, holders: number, most = Number.POSITIVE_INFINITY): Refill | undefined {
+  refill(take: TakeRequest, holders: number, max = Number.POSITIVE_INFINITY): Refill | undefined {
     const { key, cost, limit } = take
     const sentAt = this.clock.now()
     const part = RESERVED_PART / holders
@@ -121,7 +121,7 @@ export class Reserves {
     reserve.used += cost
     if (reserve.isRequested) return undefined
     const room = part * (limit - reserve.count) - reserve.left - reserve.lost
-    const amount = cost * Math.floor(Math.min(room, GROWTH * reserve.used, most) / cost)
+    const amount = cost * Math.floor(Math.min(room, GROWTH * reserve.used, max) / cost)
     if (amount <= 0) return undefined
     reserve.isRequested = true
     const sentAtWall = this.clock.wallNow()

@@ -150,7 +150,7 @@ function checkSizes(key: string, value: Uint8Array | undefined): void {
   throw new HearsayError('ERR_TOO_LARGE', `${what}. Nothing changed.`)
 }
 
-function checkAtMost(name: string, given: number | undefined, most: number): void {
-  if (given === undefined || given <= most) return
-  throw new HearsayError('ERR_CONFIG', `${name} is ${shown(given)}; it may be ${most} at most.`)
+function checkAtMost(name: string, given: number | undefined, max: number): void {
+  if (given === undefined || given <= max) return
+  throw new HearsayError('ERR_CONFIG', `${name} is ${shown(given)}; it may be ${max} at most.`)
 }

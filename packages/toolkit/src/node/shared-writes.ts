@@ -10,10 +10,10 @@ export interface WriteBarrier {
   readonly mark: number
   /**
    * Returns a promise for each member. It resolves with true once the member has the writes made
-   * after `mark`, or is no longer a member. It resolves with false after `patienceMs` without
+   * after `mark`, or is no longer a member. It resolves with false after `timeoutMs` without
    * progress.
    */
-  wait(mark: number, patienceMs: number): ReadonlyMap<string, Promise<boolean>>
+  wait(mark: number, timeoutMs: number): ReadonlyMap<string, Promise<boolean>>
   /** Sends the member all data that this process has now, and resolves with whether it arrived. */
   handOver(member: string): Promise<boolean>
 }
@@ -24,7 +24,7 @@ export interface WriteBarrier {
  */
 const FETCH = 'hearsay:map-catch-up'
 const FETCH_TIMEOUT_MS = 30_000
-const PATIENCE_MS = 2_000
+const TIMEOUT_MS = 2_000
 /**
  * Once the first member has confirmed our map writes, the others get this much more time, unless
  * they are already known to be slow. Then we send each of them a notice, a packet that tells it to
@@ -102,7 +102,7 @@ export class SharedWrites {
    */
   async passOn(mark: number): Promise<void> {
     const { capabilities, clock, membership } = this.node
-    const receipts = [...(this.barrier?.wait(mark, PATIENCE_MS) ?? [])]
+    const receipts = [...(this.barrier?.wait(mark, TIMEOUT_MS) ?? [])]
     // A notice tells a slow member to fetch our writes, but this process may exit before that
     // fetch. So send notices only after another member has confirmed the writes. The slow member
     // can then fetch them from that member.
@@ -110,7 +110,7 @@ export class SharedWrites {
     const isCopied = anyHolds(
       copies.map(async ([name, receipt]) => (await receipt) && membership.get(name) !== undefined),
     )
-    const deadline = clock.now() + PATIENCE_MS
+    const deadline = clock.now() + TIMEOUT_MS
     const waits = receipts.map(async ([name, receipt]) => {
       const isNoticed = isCopied.then((is) => is && this.notify(name, receipt, deadline))
       return (await anyHolds([receipt, isNoticed])) ? [] : name
@@ -118,7 +118,7 @@ export class SharedWrites {
     const lacking = (await Promise.all(waits)).flat()
     if (lacking.length === 0) return
     this.warn(
-      `A lock, singleton or object is released although ${listNames(lacking)} did not confirm its writes to maps within ${PATIENCE_MS} ms. The next holder may read older values there.`,
+      `A lock, singleton or object is released although ${listNames(lacking)} did not confirm its writes to maps within ${TIMEOUT_MS} ms. The next holder may read older values there.`,
     )
   }
 
@@ -155,7 +155,7 @@ export class SharedWrites {
     }
     do membership.notify(name, id, noted)
     while (clock.now() < deadline && !(await changed.until(isSettled, NOTICE_MS)))
-    clock.after(isSettled() ? 0 : PATIENCE_MS, () => membership.forgetNotice(id))
+    clock.after(isSettled() ? 0 : TIMEOUT_MS, () => membership.forgetNotice(id))
     return outcome === 'noted'
   }
 
@@ -198,7 +198,7 @@ export class SharedWrites {
       .request(name, FETCH, undefined, { timeoutMs: FETCH_TIMEOUT_MS })
       .catch(() => false)
     let result: unknown
-    do result = await within(node.clock, PATIENCE_MS, answer)
+    do result = await within(node.clock, TIMEOUT_MS, answer)
     while (result === undefined && isResponsive())
     if (result === true) silent.delete(name)
     else if (node.membership.get(name) !== undefined) silent.add(name)

@@ -161,10 +161,10 @@ export class Placement {
    * the key, so that simultaneous callers ask the same process.
    */
   private choose({ key }: ObjectId, able: string[], { declines }: Attempts): string | undefined {
-    const soundest = leastBy(able, (member) => declines.get(member) ?? -1)
+    const soundest = minBy(able, (member) => declines.get(member) ?? -1)
     const loadOf = (member: string): number =>
       this.directory.loadOf(member) + (this.pendingOpens.get(member) ?? 0)
-    return ownerOf(key, leastBy(soundest, loadOf))
+    return ownerOf(key, minBy(soundest, loadOf))
   }
 
   private async ask(
@@ -176,8 +176,8 @@ export class Placement {
     const request: OpenRequest = { name, id, mayDecline }
     let result: OpenResult | undefined
     try {
-      const asking = this.node.requests.request(member, OPEN, request, { timeoutMs: OPEN_MS })
-      result = (await asking) as OpenResult | undefined
+      const context = this.node.requests.request(member, OPEN, request, { timeoutMs: OPEN_MS })
+      result = (await context) as OpenResult | undefined
     } catch (error) {
       const { code, cause } = error as HearsayError
       if (code === 'ERR_HANDLER') {
@@ -210,7 +210,7 @@ export class Placement {
   }
 }
 
-function leastBy(members: string[], measure: (member: string) => number): string[] {
-  const least = Math.min(...members.map(measure))
-  return members.filter((member) => measure(member) === least)
+function minBy(members: string[], measure: (member: string) => number): string[] {
+  const min = Math.min(...members.map(measure))
+  return members.filter((member) => measure(member) === min)
 }

@@ -117,7 +117,7 @@ export class ObjectRouter implements Feature {
     node.view.changes.add(() => {
       for (const { search } of this.routes.values()) search?.changed.notify()
     })
-    node.requests.handle(LEAVING, anything, (_, asking) => this.untilDoneWith(asking))
+    node.requests.handle(LEAVING, anything, (_, context) => this.untilDoneWith(context))
   }
 
   /**
@@ -361,14 +361,14 @@ export class ObjectRouter implements Feature {
    * Answers a leaving process, which waits briefly for our calls to its objects before it stops. We
    * reply once we know that it is leaving, and none of our calls to it is in flight.
    */
-  private async untilDoneWith(asking: Asking): Promise<void> {
+  private async untilDoneWith(context: Asking): Promise<void> {
     const { view, clock } = this.node
     const isDone = (): boolean =>
-      view.statusOf(asking.from)?.isLeaving !== false &&
+      view.statusOf(context.from)?.isLeaving !== false &&
       ![...this.routes.values()].some(
-        ({ entry, inFlight }) => inFlight > 0 && entry?.member === asking.from,
+        ({ entry, inFlight }) => inFlight > 0 && entry?.member === context.from,
       )
-    while (!isDone() && asking.isGone !== true) await sleep(clock, LEAVING_POLL_MS)
+    while (!isDone() && context.isGone !== true) await sleep(clock, LEAVING_POLL_MS)
   }
 }
 

@@ -21,7 +21,7 @@ interface HeldStreams {
   abortAll(): void
 }
 
-const TRANSFERS_AT_ONCE = 32
+const TRANSFER_CONCURRENCY = 32
 /**
  * Streams that still run at the drain deadline are aborted. We allow this much extra time to move
  * them to another process.
@@ -51,7 +51,7 @@ export async function handOverStreams(
     const work = async (): Promise<void> => {
       for (const log of queue) await move(node, log)
     }
-    await within(clock, timeoutMs, Promise.all(Array.from({ length: TRANSFERS_AT_ONCE }, work)))
+    await within(clock, timeoutMs, Promise.all(Array.from({ length: TRANSFER_CONCURRENCY }, work)))
   }
   const leftMs = (): number => Math.max(0, deadline - clock.now())
   while (counts.producing > 0 && leftMs() > 0) {
@@ -85,11 +85,11 @@ async function move(node: ClusterNode, log: StreamLog): Promise<void> {
     if (keepMs <= 0 || log.isHandedOver || node.isClosed) return
     const transfer: Transfer = { key, generation, chunks, end, keepMs }
     const offer: Offer = { key, generation, keepMs, memoryBytes }
-    const asking =
+    const context =
       log.bytes <= streamLimits.smallStreamBytes
         ? node.requests.request(member, ADOPT, transfer)
         : node.requests.request(member, COPY, offer, { timeoutMs: COPY_MS })
-    if ((await asking.catch(() => false)) === true) log.isHandedOver = true
+    if ((await context.catch(() => false)) === true) log.isHandedOver = true
   }
 }
 
@@ -101,11 +101,11 @@ async function move(node: ClusterNode, log: StreamLog): Promise<void> {
 export async function pullAll(
   node: ClusterNode,
   { key, generation, memoryBytes }: Offer,
-  asking: Asking,
+  context: Asking,
 ): Promise<{ chunks: Chunk[]; end: End } | undefined> {
   const chunks: Chunk[] = []
-  for (let bytes = 0; bytes <= memoryBytes && asking.isGone !== true; ) {
-    const page = await node.requests.request(asking.from, PULL, {
+  for (let bytes = 0; bytes <= memoryBytes && context.isGone !== true; ) {
+    const page = await node.requests.request(context.from, PULL, {
       key,
       generation,
       from: chunks.length,

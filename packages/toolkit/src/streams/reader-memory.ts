@@ -75,9 +75,9 @@ export class ReaderMemory {
     if (bytes <= SMALL_PAGE_BYTES) return true
     // A chunk may use half of the free memory, leaving the rest to other calls. If no other reader
     // has a reservation, a larger chunk is allowed too, but we reserve only that half for it.
-    const mostBytes = Math.floor(share.room / 2)
-    if (bytes > mostBytes && copies.size > 0) return share.refuse()
-    usage.copy = copies.begin(key, Math.min(bytes, mostBytes))
+    const maxBytes = Math.floor(share.room / 2)
+    if (bytes > maxBytes && copies.size > 0) return share.refuse()
+    usage.copy = copies.begin(key, Math.min(bytes, maxBytes))
     return usage.copy !== undefined
   }
 
@@ -91,9 +91,9 @@ export class ReaderMemory {
     const chunks = page.chunks.slice(1)
     const bytes = chunks.reduce((sum, chunk) => sum + memoryOf(chunk), 0)
     const added = { chunks, bytes, readers: 0 }
-    const mostBytes = UNREAD_SHARE * (this.unreadBytes + share.room)
+    const maxBytes = UNREAD_SHARE * (this.unreadBytes + share.room)
     for (const oldest of this.unread) {
-      if (this.unreadBytes + bytes <= mostBytes) break
+      if (this.unreadBytes + bytes <= maxBytes) break
       this.evict(oldest)
     }
     this.byPage.set(page, added)

@@ -66,7 +66,7 @@ interface PulledPage extends Omit<Page, 'chunks'> {
  * The timeout for asking all processes whether they have a stream, and for telling them to drop a
  * replaced stream. It is short, because we carry on without a process that does not answer.
  */
-export const PATIENCE_MS = 500
+export const OWNER_TIMEOUT_MS = 500
 const FIND_MS = 10_000
 const RETRY_MS = 100
 /**
@@ -75,7 +75,7 @@ const RETRY_MS = 100
  * after its event loop was blocked.
  */
 const REFUSED_MS = 500
-const MOST_FAILED_PULLS = 3
+const MAX_FAILED_PULLS = 3
 /**
  * A shutdown stops waiting for open readers once none has consumed a chunk for this long. The
  * application may have abandoned them without closing them.
@@ -116,8 +116,8 @@ export class StreamClient {
    * finish.
    */
   get isReading(): boolean {
-    const patienceMs = this.readers > 0 ? IDLE_READER_MS : LAST_CHUNK_MS
-    return this.waits.size > 0 || this.node.clock.now() < this.readAt + patienceMs
+    const timeoutMs = this.readers > 0 ? IDLE_READER_MS : LAST_CHUNK_MS
+    return this.waits.size > 0 || this.node.clock.now() < this.readAt + timeoutMs
   }
 
   /**
@@ -163,7 +163,7 @@ export class StreamClient {
     )
     const answers = await Promise.all(
       [node.self, ...peers].map(({ name }) =>
-        this.ask(name, key, { timeoutMs: PATIENCE_MS }).catch(() => undefined),
+        this.ask(name, key, { timeoutMs: OWNER_TIMEOUT_MS }).catch(() => undefined),
       ),
     )
     return this.sorted(answers.filter((answer) => answer !== undefined))
@@ -238,7 +238,7 @@ export class StreamClient {
     this.dropped.register(reader, usage, reader)
     this.readers++
     try {
-      for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
+      for (let failures = 0; failures < MAX_FAILED_PULLS; ) {
         this.check(wanted)
         const page = await this.pull(wanted, usage, member, { key, generation, from, maxBytes })
         if (typeof page === 'object') {
@@ -272,7 +272,7 @@ export class StreamClient {
         }
         failures++
         if (page !== 'failed') {
-          if (failures === MOST_FAILED_PULLS) throw tooManyCalls(`the stream ${label} at ${member}`)
+          if (failures === MAX_FAILED_PULLS) throw tooManyCalls(`the stream ${label} at ${member}`)
           await this.node.keepAlive.during(sleep(this.node.clock, REFUSED_MS))
         }
         const found = await this.admit(wanted, () => this.find(wanted))

@@ -69,7 +69,7 @@ export class StreamStore implements Feature {
     })
     requests.handle(REPLACE, isStreamId, ({ key, generation }) => this.dropBefore(key, generation))
     requests.handle(ADOPT, isTransfer, (transfer) => this.adopt(transfer))
-    requests.handle(COPY, isOffer, (offer, asking) => this.copy(offer, asking))
+    requests.handle(COPY, isOffer, (offer, context) => this.copy(offer, context))
     state.watch(STREAM, isGeneration, (_, id, generation) =>
       this.dropBefore(id.slice(STREAM.length), generation),
     )
@@ -114,8 +114,8 @@ export class StreamStore implements Feature {
     }
     const isSmall = log.bytes + size + chunkOverheadBytes <= smallStreamBytes
     if (!isSmall && log.memoryBytes + memoryBytes > streamBytes) {
-      const most = Math.max(smallStreamBytes, streamBytes)
-      throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${most} bytes.`)
+      const max = Math.max(smallStreamBytes, streamBytes)
+      throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${max} bytes.`)
     }
     // A large stream may grow only while half of the memory budget for streams is free, which
     // leaves that half to small streams.
@@ -221,11 +221,11 @@ export class StreamStore implements Feature {
     return true
   }
 
-  private async copy(offer: Offer, asking: Asking): Promise<boolean> {
+  private async copy(offer: Offer, context: Asking): Promise<boolean> {
     const { node, share } = this
     if (node.phase === 'leaving' || !this.hasRoom(offer.key, offer.memoryBytes)) return false
     share.add(offer.memoryBytes)
-    const page = await pullAll(node, offer, asking).finally(() => share.release(offer.memoryBytes))
+    const page = await pullAll(node, offer, context).finally(() => share.release(offer.memoryBytes))
     return page !== undefined && this.adopt({ ...offer, ...page })
   }
 

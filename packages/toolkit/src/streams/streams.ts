@@ -9,7 +9,7 @@ import { described } from '../node/requests/responses.ts'
 import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
 import { chunksOf } from './source.ts'
 import {
-  PATIENCE_MS,
+  OWNER_TIMEOUT_MS,
   type StreamChunk,
   type StreamClient,
   type WantedStream,
@@ -182,7 +182,7 @@ export class NamedStreams<Data> implements Streams<Data> {
     const log = this.store.create(key, latest.at(-1) ?? '', this.keepMs)
     const { generation } = log
     const replaced = [...new Set(former.map(({ member }) => member))].map((member) =>
-      node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: PATIENCE_MS }),
+      node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: OWNER_TIMEOUT_MS }),
     )
     void this.run(log, label, produce, headers)
     // Ignore failed requests. A process that has the old stream and does not answer will drop it

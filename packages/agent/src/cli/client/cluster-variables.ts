@@ -1,5 +1,5 @@
 import { cleanEnvironment, isEmptyList } from '@hearsay/input'
-import type { Surroundings } from '../../output/streams.ts'
+import type { ProcessIo } from '../../output/streams.ts'
 
 export const clusterVariables = [
   'HEARSAY_LABEL',
@@ -18,7 +18,7 @@ export type ClusterVariables = ReadonlyMap<ClusterVariable, string>
  * @param except a variable to leave out
  */
 export function clusterVariablesOf(
-  environment: Surroundings['environment'],
+  environment: ProcessIo['environment'],
   except?: ClusterVariable,
 ): ClusterVariables {
   const cleaned = cleanEnvironment(environment)

@@ -30,7 +30,7 @@ export interface FollowOptions {
 export async function* follow(
   client: ApiClient,
   { path, lastId: first, idAfterwards, isLast = () => false, opened }: FollowOptions,
-  patienceMs: number,
+  timeoutMs: number,
   signal: AbortSignal,
 ): AsyncGenerator<ReceivedEvent> {
   let lastId = first
@@ -52,16 +52,16 @@ export async function* follow(
     } catch (error) {
       if (signal.aborted) throw error
     }
-    stream = await openAgain(open, patienceMs, signal)
+    stream = await openAgain(open, timeoutMs, signal)
   }
 }
 
 async function openAgain(
   open: () => Promise<IncomingMessage>,
-  patienceMs: number,
+  timeoutMs: number,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
-  const deadline = performance.now() + patienceMs
+  const deadline = performance.now() + timeoutMs
   const pauseMs = backoff(100, 2_000)
   for (let attempt = 0; ; attempt++) {
     const waitMs = pauseMs(attempt)

@@ -33,7 +33,7 @@ export const agent = command({
     ],
   ],
   streams: ({ check }) => !check,
-  run: async ({ output, resolved, surroundings, values }) => {
+  run: async ({ output, resolved, io, values }) => {
     const configuration = await agentConfiguration(resolved)
     const problem = placeholderProblem(configuration)
     if (problem !== undefined && values.check) throw usageFailure(problem)
@@ -45,7 +45,7 @@ export const agent = command({
     if (!values.check) {
       // The daemon is imported only when it is needed, so that the other commands start faster.
       const { runAgent } = await import('../../daemon/run.ts')
-      return runAgent({ configuration, report, notes, output, surroundings })
+      return runAgent({ configuration, report, notes, output, io })
     }
     const { checkAgent } = await import('../../daemon/check.ts')
     const { keys, keyringPath } = await checkAgent(configuration)

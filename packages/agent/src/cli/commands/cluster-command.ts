@@ -63,8 +63,8 @@ export function clusterCommand<Own extends Flags, Input = undefined>(
     description: `${description} Without an agent, it joins the cluster for a moment, by the application's own variables.`,
     flags: { ...clientFlags, timeout: timeoutFlag('3s'), ...flags } as ClientFlags<Own>,
     run: async (invocation) => {
-      const { output, resolved, surroundings, values } = invocation
-      const { interrupted } = surroundings
+      const { output, resolved, io, values } = invocation
+      const { interrupted } = io
       const input = (await readInput?.(invocation)) as Input
       const isNamed = resolved.origins.http.source !== 'default'
       const obstacle = isNamed ? undefined : await whyNotDefaultAgent(invocation)
@@ -75,7 +75,7 @@ export function clusterCommand<Own extends Flags, Input = undefined>(
       }
       const { visit } = await import('../../daemon/visit.ts')
       const timeoutMs = Math.max(joinMs, values.timeout)
-      return await visit(surroundings, { timeoutMs, whyNoAgent: obstacle }, async (visitor) => {
+      return await visit(io, { timeoutMs, whyNoAgent: obstacle }, async (visitor) => {
         if (output.format === 'table') {
           output.narrate(`Cluster "${visitor.label}", joined at ${visitor.contact}.`)
         }
@@ -92,7 +92,7 @@ export function clusterCommand<Own extends Flags, Input = undefined>(
  * belongs to it. Otherwise it is safer for the command to join that cluster itself.
  */
 async function whyNotDefaultAgent({
-  surroundings: { environment, interrupted },
+  io: { environment, interrupted },
   values: { http, token },
 }: Invocation<typeof clientFlags>): Promise<string | undefined> {
   if (!(await isAgent(http, interrupted))) return 'No agent answers.'

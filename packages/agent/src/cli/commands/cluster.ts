@@ -35,9 +35,9 @@ export const cluster = command({
     ['hearsay cluster --nodes 5 --set probeIntervalMs=500', 'five that notice failures sooner'],
   ],
   streams: () => true,
-  run: ({ output, surroundings, values }) => {
+  run: ({ output, io, values }) => {
     const { kv, nodes, open, profile, set } = values
-    const { environment, interrupted, stdout } = surroundings
+    const { environment, interrupted, stdout } = io
     effectiveSettings(profile, set)
     const settings = Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`])
     const wire = kv === 'native' ? [] : ['--kv', kv]
@@ -54,7 +54,7 @@ export const cluster = command({
       interrupted: isByNpm ? AbortSignal.any([interrupted, launcherGone()]) : interrupted,
       opensDashboard: opensPage(open, desk),
       output,
-      surroundings,
+      io,
     })
   },
 })

@@ -3,7 +3,7 @@ import type { Flags, Values } from '../../configuration/flag.ts'
 import type { Resolved } from '../../configuration/resolve.ts'
 import { CommandFailure, type ExitCode, exitCodes } from '../../failure.ts'
 import type { Output } from '../../output/output.ts'
-import type { Surroundings } from '../../output/streams.ts'
+import type { ProcessIo } from '../../output/streams.ts'
 import type { AgentIdentity } from '../client/agent-identity.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { type ClusterVariable, clusterVariablesOf } from '../client/cluster-variables.ts'
@@ -32,7 +32,7 @@ export interface Invocation<F extends Flags> {
   readonly resolved: Resolved<F>
   readonly values: Values<F>
   readonly operands: readonly string[]
-  readonly surroundings: Surroundings
+  readonly io: ProcessIo
   readonly output: Output
 }
 
@@ -93,10 +93,10 @@ export function clientCommand<Own extends Flags>(
     ...others,
     flags: { ...clientFlags, ...flags } as ClientFlags<Own>,
     run: async (invocation) => {
-      const { resolved, surroundings, values } = invocation
-      const client = new ApiClient(values, surroundings.interrupted)
+      const { resolved, io, values } = invocation
+      const client = new ApiClient(values, io.interrupted)
       client.onIncomplete = () => invocation.output.narrate(incompleteWarning)
-      const variables = clusterVariablesOf(surroundings.environment, changes)
+      const variables = clusterVariablesOf(io.environment, changes)
       if (resolved.origins.http.source === 'default' && variables.size > 0) {
         const mismatch = await (await identify(client)).mismatch(variables)
         if (mismatch !== undefined) throw otherCluster(values.http, mismatch)
@@ -113,12 +113,12 @@ export function clientCommand<Own extends Flags>(
  */
 export async function introduceAgent({
   output,
-  surroundings,
+  io,
   values,
 }: Invocation<typeof clientFlags>): Promise<void> {
   if (output.format !== 'table') return
   const timeout = Math.min(values.timeout, probeMs)
-  const client = new ApiClient({ ...values, timeout }, surroundings.interrupted)
+  const client = new ApiClient({ ...values, timeout }, io.interrupted)
   // An error is ignored here, because the command's own request will report an unreachable agent.
   const agent = await identify(client).catch(() => undefined)
   if (agent?.label === undefined) return

@@ -22,7 +22,7 @@ export const events = clientCommand({
     ['hearsay events --replay --only join,fail,leave -o ndjson', 'who came and went, for a script'],
   ],
   streams: () => true,
-  run: async ({ client, output, surroundings: { interrupted }, values }) => {
+  run: async ({ client, output, io: { interrupted }, values }) => {
     const { count, only, reconnect, replay } = values
     let shown = 0
     const followed = {

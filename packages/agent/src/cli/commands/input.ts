@@ -2,7 +2,7 @@ import { addAbortSignal, type Readable } from 'node:stream'
 import { decodeText, parseJsonInput, readInputFile, TextReader } from '@hearsay/input'
 import { limits } from '@hearsay/memberlist'
 import { CommandFailure, exitCodes, failureOf, reasonOf, usageFailure } from '../../failure.ts'
-import type { Surroundings } from '../../output/streams.ts'
+import type { ProcessIo } from '../../output/streams.ts'
 
 /**
  * Returns the message from the operand. It reads stdin instead if the operand is `-`, or if the
@@ -10,7 +10,7 @@ import type { Surroundings } from '../../output/streams.ts'
  */
 export async function readMessage(
   operand: string | undefined,
-  { stdin }: Surroundings,
+  { stdin }: ProcessIo,
   missing = 'There is no message. Give one as the last argument, or - for stdin.',
   maxBytes?: number,
 ): Promise<Uint8Array> {
@@ -20,7 +20,7 @@ export async function readMessage(
 }
 
 export async function readAll(
-  stdin: Surroundings['stdin'],
+  stdin: ProcessIo['stdin'],
   maxBytes: number = limits.userMessageBytes,
 ): Promise<Uint8Array> {
   const chunks: Buffer[] = []
@@ -34,7 +34,7 @@ export async function readAll(
   return Buffer.concat(chunks)
 }
 
-export async function readText(stdin: Surroundings['stdin'], maxBytes: number): Promise<string> {
+export async function readText(stdin: ProcessIo['stdin'], maxBytes: number): Promise<string> {
   return decodeText(await readAll(stdin, maxBytes), 'stdin')
 }
 

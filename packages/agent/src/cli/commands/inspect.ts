@@ -60,7 +60,7 @@ export const inspect = command({
 async function* inputsOf({
   operands,
   output,
-  surroundings: { stdin },
+  io: { stdin },
   values,
 }: Invocation<typeof flags>): AsyncGenerator<InspectInput> {
   const { channel, key, label, onlyPort } = values

@@ -1,7 +1,7 @@
 import { toggle } from '../../configuration/flag.ts'
 import { type KeysJson, keysSchema } from '../../contract/schemas.ts'
 import type { Output } from '../../output/output.ts'
-import type { Surroundings } from '../../output/streams.ts'
+import type { ProcessIo } from '../../output/streams.ts'
 import type { Cell } from '../../output/table.ts'
 import { clientCommand } from './command.ts'
 import { readText } from './input.ts'
@@ -42,9 +42,9 @@ function changing(
       [`hearsay keys ${verb} 4iEFn5+e60cyVDh8Nev1UA==`, 'on the agent at 127.0.0.1:4001'],
       secondExample,
     ],
-    run: async ({ client, operands, output, surroundings }) => {
+    run: async ({ client, operands, output, io }) => {
       const { method, primary } = how
-      const key = await readOperand(operands[0], surroundings)
+      const key = await readOperand(operands[0], io)
       const json = primary === undefined ? { key } : { key, primary }
       show(output, await client.call({ method, path: '/v1/keys', json }, keysSchema.loose()))
     },
@@ -66,9 +66,9 @@ export const keysRemove = changing('remove', { method: 'DELETE' }, [
   'by its id',
 ])
 
-async function readOperand(operand = '', surroundings: Surroundings): Promise<string> {
+async function readOperand(operand = '', io: ProcessIo): Promise<string> {
   if (operand !== '-') return operand
-  return (await readText(surroundings.stdin, 4_096)).trim()
+  return (await readText(io.stdin, 4_096)).trim()
 }
 
 function show(output: Output, answer: KeysJson): void {

@@ -37,7 +37,7 @@ export const kvExport = clientCommand({
     ['hearsay kv export config.ndjson --prefix config/', 'some of them'],
   ],
   run: async (invocation) => {
-    const { client, operands, output, surroundings, values } = invocation
+    const { client, operands, output, io, values } = invocation
     const [file = '-'] = operands
     // If the export goes to a terminal, print no messages. The terminal would mix stderr into the
     // data, as in `docker exec -it … > file`.
@@ -79,9 +79,9 @@ export const kvExport = clientCommand({
         }
         yield header + lastLine(totals.keys)
       }
-      return file === '-' ? writeTo(surroundings.stdout, lines()) : replaceFile(file, lines())
+      return file === '-' ? writeTo(io.stdout, lines()) : replaceFile(file, lines())
     }
-    const written = isQuiet ? write() : withProgress(surroundings, 'Exporting', write)
+    const written = isQuiet ? write() : withProgress(io, 'Exporting', write)
     await written.catch((error: unknown) => {
       throw explained(error, file, 'The export is not complete.')
     })
@@ -103,8 +103,8 @@ export const kvImport = clientCommand({
     ['hearsay kv import keys.ndjson --prefix config/', 'restore only these keys'],
     ['hearsay kv export | hearsay kv import --http 127.0.0.1:4002', 'from one cluster to another'],
   ],
-  run: async ({ client, operands: [file = '-'], output, resolved, surroundings, values }) => {
-    const { stdin, interrupted } = surroundings
+  run: async ({ client, operands: [file = '-'], output, resolved, io, values }) => {
+    const { stdin, interrupted } = io
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
@@ -135,7 +135,7 @@ export const kvImport = clientCommand({
       }
     }
     const totals = { keys: 0, bytes: 0, expired: 0 }
-    await withProgress(surroundings, 'Checking the file', async (progress) => {
+    await withProgress(io, 'Checking the file', async (progress) => {
       isFile = file !== '-' && statSync(file).isFile()
       let all = 0
       if (isFile) for await (const lines of read(false)) all += lines.length

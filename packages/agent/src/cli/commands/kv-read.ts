@@ -77,7 +77,7 @@ export const kvWatch = clientCommand({
     ],
   ],
   streams: () => true,
-  run: async ({ client, operands: [key], output, surroundings: { interrupted }, values }) => {
+  run: async ({ client, operands: [key], output, io: { interrupted }, values }) => {
     const { count, prefix, reconnect, replay, since } = values
     if (key !== undefined && prefix !== undefined) {
       throw usageFailure('A key and --prefix are both given; use one of them.')

@@ -39,7 +39,7 @@ export const kvPut = clientCommand({
     ['hearsay kv put config/web --file web.json --acks 2', 'a file that two others hold, too'],
   ],
   run: async (invocation) => {
-    const { client, output, surroundings, values } = invocation
+    const { client, output, io, values } = invocation
     const [key = '', operand] = invocation.operands
     const ttl = values.ttl && durationText(values.ttl)
     const path = keyPath(key, { ...acksQuery(values), ttl })
@@ -51,7 +51,7 @@ export const kvPut = clientCommand({
       ? { 'if-none-match': '*' }
       : condition(values)
     const total = byteSizeText(value.length)
-    const answer = await withProgress(surroundings, `Writing ${total}`, (progress) =>
+    const answer = await withProgress(io, `Writing ${total}`, (progress) =>
       client.call(
         {
           method: 'PUT',
@@ -83,11 +83,11 @@ export const kvDel = clientCommand({
     ['hearsay kv del motd', 'on the agent at 127.0.0.1:4001, and so everywhere'],
     ['hearsay kv del config/web --acks 1', 'and wait until another one knows of it'],
   ],
-  run: async ({ client, operands, output, surroundings, values }) => {
+  run: async ({ client, operands, output, io, values }) => {
     const path = keyPath(operands[0], acksQuery(values))
     const takesMs = values.acksTimeout ?? 0
     const call = { method: 'DELETE', path, headers: condition(values), takesMs } as const
-    const answer = await withProgress(surroundings, 'Deleting', () =>
+    const answer = await withProgress(io, 'Deleting', () =>
       client.call(call, kvWrittenSchema.loose()),
     )
     printWritten(output, answer, 'Deleted by version')
@@ -108,14 +108,14 @@ export function sentText(bytes: number, total: number, acks: number | undefined)
 
 async function readValue(
   operand: string | undefined,
-  { surroundings, values: { file } }: ClientInvocation<typeof putFlags>,
+  { io, values: { file } }: ClientInvocation<typeof putFlags>,
 ): Promise<Uint8Array> {
   if (file !== undefined && operand !== undefined) {
     throw usageFailure('A value and --file are both given; use one of them.')
   }
   if (file !== undefined) return readFileBytes(file, kvLimits.valueBytes)
   const missing = 'There is no value. Give one after the key, use --file, or - for stdin.'
-  return readMessage(operand, surroundings, missing, kvLimits.valueBytes)
+  return readMessage(operand, io, missing, kvLimits.valueBytes)
 }
 
 function condition({ ifVersion }: Values<typeof deleteFlags>): Record<string, string> {

@@ -63,7 +63,7 @@ export const mapSet = clusterCommand({
     ['hearsay map set flags checkout false', 'turn a flag off in every process'],
     [`hearsay map set flags banner '"Back at noon"' --ttl 2h`, 'a text that expires'],
   ],
-  readInput: async ({ operands: [, , operand = ''], surroundings: { interrupted, stdin } }) => {
+  readInput: async ({ operands: [, , operand = ''], io: { interrupted, stdin } }) => {
     if (operand !== '-') return checkedJson(operand)
     return checkedJson(await readText(addAbortSignal(interrupted, stdin), kvLimits.valueBytes))
   },

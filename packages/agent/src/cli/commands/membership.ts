@@ -20,7 +20,7 @@ export const join = clientCommand({
     ['hearsay join 127.0.0.1:7947', 'join the member there'],
     ['hearsay join 10.0.0.1 db-3/10.0.0.2:7946 --join-timeout 3s', 'try two, for three seconds'],
   ],
-  run: async ({ client, operands, output, surroundings, values: { joinTimeout } }) => {
+  run: async ({ client, operands, output, io, values: { joinTimeout } }) => {
     const addresses = operands.flatMap(splitList)
     for (const address of addresses) parseJoinAddress(address, 0)
     const call = {
@@ -29,7 +29,7 @@ export const join = clientCommand({
       json: { addresses, timeoutMs: joinTimeout },
       takesMs: joinTimeout,
     } as const
-    const joined = await withProgress(surroundings, `Joining ${addresses.join(', ')}`, () =>
+    const joined = await withProgress(io, `Joining ${addresses.join(', ')}`, () =>
       client.call(call, joinedSchema.loose()),
     )
     for (const { address, detail } of joined.errors) {
@@ -46,11 +46,11 @@ export const leave = clientCommand({
     ['hearsay leave', 'the agent at 127.0.0.1:4001 leaves'],
     ['hearsay leave --http 127.0.0.1:4002', 'another one does'],
   ],
-  run: async ({ client, output, surroundings }) => {
+  run: async ({ client, output, io }) => {
     // The timeout is long, because the agent may have to hand its keys over to another member
     // before it leaves.
     const call = { method: 'POST', path: '/v1/leave', takesMs: 30_000 } as const
-    const answer = await withProgress(surroundings, 'Leaving the cluster', () =>
+    const answer = await withProgress(io, 'Leaving the cluster', () =>
       client.call(call, leftSchema.loose()),
     )
     output.answer(answer, [`${printable(answer.name)} left.`])

@@ -19,8 +19,8 @@ export const broadcast = clientCommand({
     ["hearsay broadcast 'deploy 42 begins'", 'a text for everybody'],
     ['hearsay broadcast --as config --wait - < config.json', 'bytes that replace older ones'],
   ],
-  run: async ({ client, operands, output, surroundings, values }) => {
-    const bytes = await readMessage(operands[0], surroundings)
+  run: async ({ client, operands, output, io, values }) => {
+    const bytes = await readMessage(operands[0], io)
     const path = `/v1/broadcast${queryText({ name: values.as, ...(values.wait && { wait: '' }) })}`
     const answer = await client.call({ method: 'POST', path, bytes }, broadcastSchema.loose())
     output.answer(answer, [`${answer.bytes} bytes ${answer.outcome}.`])
@@ -38,8 +38,8 @@ export const send = clientCommand({
     ['hearsay send node-2 hello', 'one packet'],
     ['hearsay send node-2 --reliable - < snapshot.bin', 'a file by stream'],
   ],
-  run: async ({ client, operands: [name = '', operand], output, surroundings, values }) => {
-    const bytes = await readMessage(operand, surroundings)
+  run: async ({ client, operands: [name = '', operand], output, io, values }) => {
+    const bytes = await readMessage(operand, io)
     const query = values.reliable ? '?reliable' : ''
     const path = `/v1/members/${namePath(name)}/messages${query}`
     const answer = await client.call({ method: 'POST', path, bytes }, acceptedSchema.loose())
@@ -58,7 +58,7 @@ export const ping = clientCommand({
     ['hearsay ping node-2 --count 5 --interval 200ms', 'five of them'],
   ],
   streams: ({ count }) => count > 1,
-  run: async ({ client, operands: [name = ''], output, surroundings, values }) => {
+  run: async ({ client, operands: [name = ''], output, io, values }) => {
     const { count, interval } = values
     const path = `/v1/members/${namePath(name)}/ping`
     for (let sent = 1; ; sent++) {
@@ -68,7 +68,7 @@ export const ping = clientCommand({
       else if (output.format === 'table') output.line(line)
       else output.json(answer)
       if (sent === count) return
-      await sleep(interval, undefined, { signal: surroundings.interrupted })
+      await sleep(interval, undefined, { signal: io.interrupted })
     }
   },
 })

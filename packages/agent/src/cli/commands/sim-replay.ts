@@ -4,7 +4,7 @@ import { single } from '../../configuration/flag.ts'
 import { exitCodes, usageFailure } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
 import { ProgressLine } from '../../output/progress.ts'
-import type { Surroundings } from '../../output/streams.ts'
+import type { ProcessIo } from '../../output/streams.ts'
 import { refuseWithSwarm, type ScenarioValues, scenarioOf } from '../sim/plan.ts'
 import { progressText } from '../sim/progress.ts'
 import { checkWritable } from '../sim/report-file.ts'
@@ -29,7 +29,7 @@ export const simReplay = command({
     ['hearsay sim replay 4711', 'the default scenario with that seed'],
     ['hearsay sim replay 4711 --scenario churn --shrink small.json', 'and made smaller'],
   ],
-  run: ({ values, operands, output, surroundings }) => {
+  run: ({ values, operands, output, io }) => {
     const seeds = operands.map(readSeed)
     if (values.shrink !== undefined) checkWritable('--shrink', values.shrink)
     const scenarioFor = scenarioReader(values)
@@ -60,7 +60,7 @@ export const simReplay = command({
       output.narrate(
         first === undefined
           ? 'No checker failed, so there is nothing to shrink.'
-          : writeShrunk(values.shrink, scenarioFor(first.seed), first.seed, surroundings),
+          : writeShrunk(values.shrink, scenarioFor(first.seed), first.seed, io),
       )
     }
     return first === undefined ? exitCodes.done : exitCodes.failed
@@ -82,7 +82,7 @@ function writeShrunk(
   path: string,
   scenario: simulator.Scenario,
   seed: number,
-  { stderr }: Surroundings,
+  { stderr }: ProcessIo,
 ): string {
   const line = new ProgressLine(stderr)
   const startedAt = performance.now()

@@ -21,8 +21,8 @@ export const sim = command({
     ['hearsay sim --sweep probeIntervalMs=500,1000,2000', 'three settings side by side'],
     ['hearsay sim --scenario partition --report report.html', 'with plots, as a page'],
   ],
-  run: async ({ values, resolved, operands, output, surroundings }): Promise<ExitCode> => {
-    const { stderr, interrupted } = surroundings
+  run: async ({ values, resolved, operands, output, io }): Promise<ExitCode> => {
+    const { stderr, interrupted } = io
     const plan = planOf(values, operands)
     const workers = fittingWorkers(plan, values.workers, values.force)
     if (values.report !== undefined) checkWritable('--report', values.report)

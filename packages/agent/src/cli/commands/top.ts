@@ -28,7 +28,7 @@ export const top = clientCommand({
   streams: () => true,
   run: async (invocation) => {
     const { output, values } = invocation
-    const { interrupted, stdin, stdout } = invocation.surroundings
+    const { interrupted, stdin, stdout } = invocation.io
     // The first request is outside the retry loop, so `top` fails like any other command if no
     // agent answers at the start.
     let latest = await fetchInput(invocation)

@@ -42,10 +42,10 @@ type Published = z.infer<typeof publishedSchema>
 async function publishAll({
   client,
   operands: [topic = '', operand],
-  surroundings,
+  io,
   values: { bytes: isBytes, text: isText },
 }: ClientInvocation<typeof pubFlags>): Promise<Published> {
-  const { interrupted, stdin } = surroundings
+  const { interrupted, stdin } = io
   const publish = (bytes: Uint8Array, type: string): Promise<Published> => {
     const call = { method: 'POST', path: `/v1/topics/${namePath(topic)}`, bytes } as const
     return client.call({ ...call, headers: { 'content-type': type } }, publishedSchema.loose())
@@ -100,9 +100,9 @@ export const sub = clientCommand({
     ['hearsay sub deploys --raw --count 1', 'wait for the next one, and print it'],
   ],
   streams: () => true,
-  run: async ({ client, operands: [topic = ''], output, surroundings, values }) => {
+  run: async ({ client, operands: [topic = ''], output, io, values }) => {
     const { count, raw, reconnect } = values
-    const { interrupted } = surroundings
+    const { interrupted } = io
     const followed = {
       path: `/v1/topics/${namePath(topic)}`,
       lastId: undefined,
@@ -198,7 +198,7 @@ export const ask = clientCommand({
  * `--bytes`, because a surrounding shell loop may be reading from it too.
  */
 async function contentOf(
-  { surroundings, values }: ClientInvocation<typeof askFlags>,
+  { io, values }: ClientInvocation<typeof askFlags>,
   operand: string | undefined,
 ): Promise<{ readonly bytes?: Uint8Array; readonly headers?: Readonly<Record<string, string>> }> {
   if (values.bytes) {
@@ -207,12 +207,12 @@ async function contentOf(
         '--bytes reads the data from stdin; leave out the data argument, or give -.',
       )
     }
-    return { bytes: await readAll(surroundings.stdin, linkLimits.requestBytes) }
+    return { bytes: await readAll(io.stdin, linkLimits.requestBytes) }
   }
   if (operand === undefined) return {}
   const text =
     operand === '-'
-      ? (await readText(surroundings.stdin, linkLimits.requestBytes)).replace(/\r?\n$/, '')
+      ? (await readText(io.stdin, linkLimits.requestBytes)).replace(/\r?\n$/, '')
       : operand
   const json = JSON.stringify(readJson(text, values.text))
   return { bytes: Buffer.from(json), headers: { 'content-type': 'application/json' } }

@@ -4,7 +4,7 @@ import { type ExitCode, exitCodes, reasonOf } from '../../failure.ts'
 import { type Paint, plain } from '../../output/color.ts'
 import type { Output } from '../../output/output.ts'
 import { Screen } from '../../output/screen.ts'
-import { aborted, type Surroundings } from '../../output/streams.ts'
+import { aborted, type ProcessIo } from '../../output/streams.ts'
 import { openPage } from './browser.ts'
 import type { ChildAgent } from './child-agent.ts'
 import { messageLine, type ReceivedMessage, showTopic } from './demo-topic.ts'
@@ -19,7 +19,7 @@ export interface ClusterOptions {
   readonly interrupted: AbortSignal
   readonly opensDashboard: boolean
   readonly output: Output
-  readonly surroundings: Surroundings
+  readonly io: ProcessIo
 }
 
 const frameMs = 200
@@ -33,7 +33,7 @@ const drawn = new Set<AgentEvent['event']>(['join', 'suspect', 'alive', 'fail', 
  */
 export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
   const { hints, interrupted, nodes, output } = options
-  const { environment, stdout } = options.surroundings
+  const { environment, stdout } = options.io
   const isLive = output.format === 'table' && stdout.isTTY === true
   const screen = isLive ? new Screen(stdout) : undefined
   const allExited = new AbortController()

@@ -15,7 +15,7 @@ export interface SupervisorOptions {
  * Clusters of up to this size start their agents one at a time, so that the ports are assigned in
  * the order of the names.
  */
-const mostInOrder = 5
+const maxInOrder = 5
 const startTimeoutMs = 30_000
 const convergenceTimeoutMs = 5_000
 const stopTimeoutMs = 8_000
@@ -39,7 +39,7 @@ export class Supervisor implements AsyncDisposable {
     const first = await this.ready(this.launch('node-1', []), signal)
     for (let number = 2; number <= nodes; number++) {
       const child = this.launch(`node-${number}`, ['--join', first.gossip])
-      if (nodes <= mostInOrder) await this.ready(child, signal)
+      if (nodes <= maxInOrder) await this.ready(child, signal)
     }
     await Promise.all(this.children.map((child) => this.ready(child, signal)))
     await this.until(() => this.seesAll(this.reporter), signal)

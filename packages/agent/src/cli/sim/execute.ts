@@ -80,7 +80,7 @@ export function fittingWorkers(plan: Plan, wanted: number | undefined, isForced:
   const largest = scenarios.find((scenario) => simulator.estimatedBytes(scenario) === each)
   if (fit < 1 && !isForced && largest !== undefined) {
     throw usageFailure(
-      `--nodes got ${largest.nodes}: that takes about ${gigabytes(each)} of memory, and ${gigabytes(usable)} are free; at most ${mostNodes(largest, usable)} fit.`,
+      `--nodes got ${largest.nodes}: that takes about ${gigabytes(each)} of memory, and ${gigabytes(usable)} are free; at most ${maxNodes(largest, usable)} fit.`,
       'Give fewer nodes or --checkers none, or --force to start anyway.',
       'ERR_MEMORY',
     )
@@ -88,7 +88,7 @@ export function fittingWorkers(plan: Plan, wanted: number | undefined, isForced:
   return Math.max(1, Math.min(wanted ?? availableParallelism(), Math.max(1, fit)))
 }
 
-function mostNodes(scenario: simulator.Scenario, usable: number): number {
+function maxNodes(scenario: simulator.Scenario, usable: number): number {
   let nodes = 2
   for (;;) {
     const more = Math.ceil(nodes * 1.02)

@@ -33,7 +33,7 @@ const maxSilentChecks = 5
  * The maximum number of members that the agent asks when it checks whether it is cut off. A single
  * answer is enough.
  */
-const maxAskedAtOnce = 8
+const requestConcurrency = 8
 /**
  * How long the diagnosis is cached for metrics, per member of the cluster. A diagnosis asks each
  * peer for a report. So polling the metrics requests at most about ten reports a second, whatever
@@ -196,7 +196,7 @@ export class Diagnosis implements Disposable {
   private async isAnyPeerAnswering(): Promise<boolean> {
     const names = this.parts.peers.names
     const first = Math.floor(Math.random() * names.length)
-    const some = [...names.slice(first), ...names.slice(0, first)].slice(0, maxAskedAtOnce)
+    const some = [...names.slice(first), ...names.slice(0, first)].slice(0, requestConcurrency)
     const answers = some.map(async (name) => {
       if ((await this.requestReport(name)) === undefined)
         throw new Error(`${name} does not answer.`)

@@ -47,10 +47,10 @@ function unheardMembers({ members, reach, reports }: Snapshot): MissingMember[] 
       knowing.flatMap((observation) =>
         states.includes(observation.state) && 'sinceMs' in observation ? [observation.sinceMs] : [],
       )
-    const isMost = (count: number) => count * 2 > knowing.length
-    const isFailed = isMost(ages('failed').length)
+    const isMajority = (count: number) => count * 2 > knowing.length
+    const isFailed = isMajority(ages('failed').length)
     const unheard = ages('failed', 'suspect')
-    if (!isMost(unheard.length)) continue
+    if (!isMajority(unheard.length)) continue
     missing.push({
       name,
       sinceMs: Math.max(...(isFailed ? ages('failed') : unheard)),

@@ -25,10 +25,10 @@ export function addProcessMetrics(registry: Registry): void {
       help,
       registers: [registry],
       async collect() {
-        const [seconds, most] = await Promise.all([read(between), read(longest)])
+        const [seconds, max] = await Promise.all([read(between), read(longest)])
         // Report 0 if no sample was taken since the last scrape. Node would give a huge minimum and
         // a mean of NaN.
-        this.set(most === 0 ? 0 : Math.max(0, seconds - samplingMs / 1_000))
+        this.set(max === 0 ? 0 : Math.max(0, seconds - samplingMs / 1_000))
       },
     })
   }

@@ -25,12 +25,12 @@ export function LineChart({ title, about, columns, times = 1, format }: LineChar
     if (at < begin.value || values.every((value) => value === null)) return []
     return [{ at, value: times * values.reduce<number>((sum, value) => sum + (value ?? 0), 0) }]
   })
-  const most = Math.max(...points.map(({ value }) => value), 0)
+  const max = Math.max(...points.map(({ value }) => value), 0)
   const latest = points.at(-1)?.value
   const x = (at: number): string =>
     (((at - begin.value) / (end.value - begin.value)) * 1_000).toFixed(1)
   const line = points.map(
-    ({ at, value }) => `${x(at)} ${(96 - (value / (most || 1)) * 90).toFixed(1)}`,
+    ({ at, value }) => `${x(at)} ${(96 - (value / (max || 1)) * 90).toFixed(1)}`,
   )
   return (
     <div class="row chart-row">
@@ -45,7 +45,7 @@ export function LineChart({ title, about, columns, times = 1, format }: LineChar
       </div>
       <p class="value">
         <b>{latest === undefined ? '–' : format(latest)}</b>{' '}
-        {points.length > 0 && t('seriesMost', { value: format(most) })}
+        {points.length > 0 && t('seriesMost', { value: format(max) })}
       </p>
     </div>
   )

@@ -55,13 +55,13 @@ function confirm(core: Core, suspicion: Suspicion, from: Span): void {
  * We expect at least as many confirmations of a suspicion as Go does with its LAN settings, unless
  * the cluster is too small to provide them.
  */
-const LEAST_CONFIRMATIONS = 2
+const MIN_CONFIRMATIONS = 2
 
 function startSuspicion(core: Core, slot: number, incarnation: number, from: Span): void {
   const { members, settings, rules, clusterSize: size } = core
-  const least = rules.beyondGo ? LEAST_CONFIRMATIONS : 0
+  const min = rules.beyondGo ? MIN_CONFIRMATIONS : 0
   const expected = rules.localHealthSuspicion
-    ? expectedConfirmations(settings.suspicionMultiplier, size, least)
+    ? expectedConfirmations(settings.suspicionMultiplier, size, min)
     : 0
   const minMs = suspicionTimeoutMs(settings.suspicionMultiplier, size, settings.probeIntervalMs)
   const maxMs = settings.suspicionMaxTimeoutMultiplier * minMs

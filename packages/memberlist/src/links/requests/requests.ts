@@ -11,7 +11,7 @@ import { Requester } from './requester.ts'
 import { type LinkedRequest, Responder, type ResponderEffects } from './responder.ts'
 import {
   type IncomingRequest,
-  MOST_HEADROOM,
+  MAX_HEADROOM,
   type OutgoingRequest,
   type OutgoingResponse,
 } from './types.ts'
@@ -77,7 +77,7 @@ export class LinkRequests {
       handler,
       key: undefined,
       timeoutMs: limits.oneWayMs,
-      headroom: MOST_HEADROOM,
+      headroom: MAX_HEADROOM,
       form,
       data,
       settle: ignore,

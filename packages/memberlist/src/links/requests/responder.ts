@@ -6,7 +6,7 @@ import { Batch, type PendingBatches } from './batch.ts'
 import { encodeResponses, type Numbered } from './codec.ts'
 import {
   type IncomingRequest,
-  MOST_HEADROOM,
+  MAX_HEADROOM,
   ONE_WAY_ID,
   type OutgoingResponse,
   type Request,
@@ -54,7 +54,7 @@ export class Responder {
     { id, handler, key, timeoutMs, headers, form, data, value }: Request,
   ): void {
     const isOpen = id !== ONE_WAY_ID
-    if (isOpen && this.open.size >= MOST_HEADROOM * this.limits.inFlightRequests) {
+    if (isOpen && this.open.size >= MAX_HEADROOM * this.limits.inFlightRequests) {
       this.enqueue(now, id, OVERLOAD)
       return
     }

@@ -15,7 +15,7 @@ export const ONE_WAY_ID = 0
  * The largest `headroom` that a request may have. The headroom is the factor by which a request may
  * exceed the limits on requests in flight.
  */
-export const MOST_HEADROOM = 4
+export const MAX_HEADROOM = 4
 
 export interface RequestHead {
   readonly handler: string

@@ -26,7 +26,7 @@ export interface LinkSockets {
    * Also accepts connections from this machine on a faster, local socket for the advertised
    * address.
    */
-  listenNear?(host: string, port: number): void
+  listenOnUnixSocket?(host: string, port: number): void
   /**
    * Opens a connection, and calls `done` once: with a pipe, or with nothing on failure. `attempt`
    * selects which of our keys to try.

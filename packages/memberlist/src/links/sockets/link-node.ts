@@ -175,7 +175,7 @@ export class LinkNode {
       for (const host of options.hosts) {
         try {
           node.port = await node.sockets.listen(host, port, (pipe) => node.accept(pipe))
-          node.sockets.listenNear?.(options.host, node.port)
+          node.sockets.listenOnUnixSocket?.(options.host, node.port)
           node.checkKeys()
           return node
         } catch (error) {
@@ -431,17 +431,17 @@ export class LinkNode {
 
 /** Builds the text on demand, because the first `toLocaleString` loads 5 MiB of locale data. */
 function crowdedText(): string {
-  const most = linkLimits.links.toLocaleString('en')
+  const max = linkLimits.links.toLocaleString('en')
   return (
-    `This cluster has more members than the ${most} connections that a member keeps open, so its peers take turns: ` +
-    `messages may come 10 s late, and requests may time out. Split it into clusters of up to ${most} members.`
+    `This cluster has more members than the ${max} connections that a member keeps open, so its peers take turns: ` +
+    `messages may come 10 s late, and requests may time out. Split it into clusters of up to ${max} members.`
   )
 }
 
 function outgrownText(peer: string): string {
-  const most = linkLimits.firstVersionSubscriptions.toLocaleString('en')
+  const max = linkLimits.firstVersionSubscriptions.toLocaleString('en')
   return (
-    `${peer} runs an earlier release, which accepts only ${most} subscriptions from a process. ` +
+    `${peer} runs an earlier release, which accepts only ${max} subscriptions from a process. ` +
     'Its messages on our other topics do not arrive until it is upgraded.'
   )
 }

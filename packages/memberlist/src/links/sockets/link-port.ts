@@ -35,7 +35,7 @@ export class LinkPort implements LinkSockets {
   readonly counters: LinkPortCounters = { strangers: 0, silent: 0, crowdedOut: 0 }
   private readonly server = this.newServer()
   /** The Unix socket listener, for processes on the same machine. */
-  private readonly nearServer = this.newServer()
+  private readonly unixSocketServer = this.newServer()
   private readonly secrets: LinkSecrets
   private readonly limits: LinkLimits
   /**
@@ -67,12 +67,12 @@ export class LinkPort implements LinkSockets {
   /**
    * Also accepts links from this machine on a Unix socket. If that fails, they still come over TCP.
    */
-  listenNear(host: string, port: number): void {
-    const path = nearPath(host, port)
+  listenOnUnixSocket(host: string, port: number): void {
+    const path = unixSocketPath(host, port)
     if (path === undefined) return
     // Without `exclusive`, the primary of node:cluster would listen for us, and PM2 would take that
     // as the sign that this worker is ready.
-    this.nearServer.on('error', () => undefined).listen({ path, exclusive: true })
+    this.unixSocketServer.on('error', () => undefined).listen({ path, exclusive: true })
   }
 
   /**
@@ -88,13 +88,14 @@ export class LinkPort implements LinkSockets {
     const { offered } = this.secrets
     const secret = offered[attempt % offered.length]
     const { greetingMs } = this.limits
-    const dialFar = (): void => {
+    const dialTcp = (): void => {
       this.dialBy({ host, port, noDelay: true }, greetingMs, secret, handshake, done)
     }
-    const doneNear = (pipe: SocketPipe | undefined): void => (pipe ? done(pipe) : dialFar())
-    const path = nearPath(host, port)
-    if (path === undefined) dialFar()
-    else this.dialBy({ path }, greetingMs / 4, secret, handshake, doneNear)
+    const onUnixSocketDialed = (pipe: SocketPipe | undefined): void =>
+      pipe ? done(pipe) : dialTcp()
+    const path = unixSocketPath(host, port)
+    if (path === undefined) dialTcp()
+    else this.dialBy({ path }, greetingMs / 4, secret, handshake, onUnixSocketDialed)
   }
 
   private dialBy(
@@ -146,7 +147,7 @@ export class LinkPort implements LinkSockets {
 
   /** Closes the listener and every connection. */
   async close(): Promise<void> {
-    const closed = [this.server, this.nearServer].map(
+    const closed = [this.server, this.unixSocketServer].map(
       (server) => new Promise<void>((resolve) => server.close(() => resolve())),
     )
     for (const socket of this.open) socket.destroy()
@@ -215,10 +216,10 @@ export class LinkPort implements LinkSockets {
   }
 
   /** Adds the socket to the set, and closes the oldest one if there are too many. */
-  private addBounded(others: Set<Socket>, most: number, socket: Socket): void {
+  private addBounded(others: Set<Socket>, max: number, socket: Socket): void {
     others.add(socket)
     socket.once('close', () => others.delete(socket))
-    if (others.size <= most) return
+    if (others.size <= max) return
     for (const oldest of others) {
       this.counters.crowdedOut++
       // The `close` event comes later, and more sockets may be added before then.
@@ -240,7 +241,7 @@ const PATH_LENGTH = 108
  * listens. Such a socket is twice as fast as TCP. Abstract names exist only on Linux, and are
  * not files. Like the loopback address, they are invisible in other network namespaces.
  */
-export function nearPath(host: string, port: number): string | undefined {
+export function unixSocketPath(host: string, port: number): string | undefined {
   if (process.platform !== 'linux') return undefined
   return `\0hearsay ${endpointText(host, port)}`.padEnd(PATH_LENGTH, '\0')
 }

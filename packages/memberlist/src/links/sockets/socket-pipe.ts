@@ -141,7 +141,7 @@ export class SocketPipe implements LinkPipe {
     if (!this.wasBusy() || !this.awaitsShortTurn) this.flush()
     // Defer here, and again in `flushAfterPoll`. A task that is deferred only once may run before
     // Node has polled the sockets.
-    else systemClock.defer(() => this.flushAfterPoll(MOST_POLLS))
+    else systemClock.defer(() => this.flushAfterPoll(MAX_POLLS))
   }
 
   private flushAfterPoll(pollsLeft: number): void {
@@ -155,7 +155,7 @@ export class SocketPipe implements LinkPipe {
 
   private get awaitsShortTurn(): boolean {
     const turns = this.openedIn === longTurns ? longTurns?.count : undefined
-    return !isAlwaysBusy && (turns ?? 0) < MOST_POLLS - 1
+    return !isAlwaysBusy && (turns ?? 0) < MAX_POLLS - 1
   }
 
   /** Whether the thread has been busy for at least `STALE_MS` since the last call. */
@@ -220,7 +220,7 @@ export class SocketPipe implements LinkPipe {
 const CLOSE_MS = 1_000
 /** From this average frame size on, writing each frame separately is cheaper than concatenating. */
 const LARGE_FRAME_BYTES = 2_048
-const MOST_POLLS = 3
+const MAX_POLLS = 3
 const STALE_MS = 100
 
 /** Merges frames that are adjacent in one buffer into one view, so that TLS need not copy them. */

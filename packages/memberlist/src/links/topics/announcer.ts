@@ -13,7 +13,7 @@ export interface AnnouncerHooks {
  * Announces our subscriptions to one peer, oldest first.
  *
  * A million subscriptions at once would block the event loop and delay the link's requests. So we
- * pause after `subscriptionsAtOnce` of them, until the peer confirms that it has read them. We ask
+ * pause after `subscriptionBatchSize` of them, until the peer confirms that it has read them. We ask
  * for that confirmation with a probe frame.
  *
  * Each announcement includes the subscription's age, so that the publisher can replay the messages
@@ -71,7 +71,7 @@ export class Announcer {
     const isFirstVersion = link.version < 2
     const room =
       (isFirstVersion ? limits.firstVersionSubscriptions : limits.subscriptions) - this.sentCount
-    const next = this.subscriptions.after(this.sentId, Math.min(room, limits.subscriptionsAtOnce))
+    const next = this.subscriptions.after(this.sentId, Math.min(room, limits.subscriptionBatchSize))
     const announcements = next.map((subscription) => this.hooks.announcement(now, subscription))
     const isBacklog = next.length > 1 && this.awaitedProbe > 0
     this.readId = this.sentId
@@ -89,7 +89,7 @@ export class Announcer {
       for (const announcement of announcements) link.send(now, { type: 'subscribe', announcement })
     this.isListing = hasMore && !isFirstVersion
     this.sinceProbe += next.length
-    if (isBacklog || this.sinceProbe >= limits.subscriptionsAtOnce) {
+    if (isBacklog || this.sinceProbe >= limits.subscriptionBatchSize) {
       this.sinceProbe = 0
       this.awaitedProbe = link.probe(now)
     }

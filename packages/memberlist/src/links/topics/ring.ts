@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
 
-const LEAST_SEGMENT_BYTES = 512
+const MIN_SEGMENT_BYTES = 512
 /** A full log has about this many segments. */
 const SEGMENTS = 16
 
@@ -67,10 +67,10 @@ export class Ring {
   bytes = 0
   private readonly inUse = new Set<Segment>()
   private spares: Segment[] = []
-  private readonly mostSegmentBytes: number
+  private readonly maxSegmentBytes: number
 
   constructor(logBytes: number) {
-    this.mostSegmentBytes = logBytes / SEGMENTS
+    this.maxSegmentBytes = logBytes / SEGMENTS
   }
 
   /** Allocates memory for a frame. Afterwards, `current` is the segment that contains it. */
@@ -107,7 +107,7 @@ export class Ring {
   }
 
   private nextSegment(frameBytes: number): Segment {
-    const target = Math.min(Math.max(this.bytes / 2, LEAST_SEGMENT_BYTES), this.mostSegmentBytes)
+    const target = Math.min(Math.max(this.bytes / 2, MIN_SEGMENT_BYTES), this.maxSegmentBytes)
     const spare = this.spares.shift()
     const spareBytes = spare?.buffer.length ?? 0
     const wanted = Math.max(frameBytes, target)

@@ -73,7 +73,7 @@ interface Joining {
    * How long to wait for the remaining attempts after the latest success. Attempts that take longer
    * are reported as timed out, but keep running.
    */
-  readonly patienceMs: number
+  readonly seedTimeoutMs: number
   /**
    * Called for each member that this join reaches. It must notify the listeners given to `listen`.
    */
@@ -93,20 +93,20 @@ interface Joining {
  */
 export async function joinAll(
   lookups: readonly Promise<readonly JoinOutcome[]>[],
-  { clock, signal, reach, patienceMs, reached, listen, ended }: Joining,
+  { clock, signal, reach, seedTimeoutMs, reached, listen, ended }: Joining,
 ): Promise<JoinResult> {
   const found: (readonly JoinOutcome[])[] = lookups.map(() => [])
   const joined = new Map<string, JoinOutcome>()
   const others = new Map<string, JoinOutcome>()
   const run = widening(clock)
-  let cancelPatience: CancelTimer | undefined
-  signal.addEventListener('abort', () => cancelPatience?.())
+  let cancelTimeout: CancelTimer | undefined
+  signal.addEventListener('abort', () => cancelTimeout?.())
   await new Promise<void>((resolve) => {
     listen((outcome) => {
       if (joined.has(keyOf(outcome))) return
       joined.set(keyOf(outcome), outcome)
-      cancelPatience?.()
-      cancelPatience = clock.after(patienceMs, resolve)
+      cancelTimeout?.()
+      cancelTimeout = clock.after(seedTimeoutMs, resolve)
     })
     const attempt = async (target: JoinOutcome): Promise<void> => {
       const outcome = await joinOne(target, reach)
@@ -118,7 +118,7 @@ export async function joinAll(
       await Promise.all(found[index].map((target) => run(() => attempt(target))))
     })
     void Promise.allSettled(attempts).then(() => {
-      cancelPatience?.()
+      cancelTimeout?.()
       ended()
       resolve()
     })

@@ -24,7 +24,7 @@ import { shared } from './shared.ts'
 import { mapWidening, STALL_MS, widening } from './widening.ts'
 
 /** The minimum time that a join waits for silent addresses after another address has answered. */
-const PATIENCE_MS = 2_000
+const TIMEOUT_MS = 2_000
 /** How long to wait for an address to answer. A closed port usually refuses at once. */
 const ANSWER_MS = 1_000
 /** How long `search` waits for its push/pulls with the members that have answered. */
@@ -234,7 +234,7 @@ export class Joiner {
     const attempt = joinAll(lookups, {
       clock,
       signal,
-      patienceMs: Math.max(PATIENCE_MS, prepared.settings.tcpTimeoutMs / 5),
+      seedTimeoutMs: Math.max(TIMEOUT_MS, prepared.settings.tcpTimeoutMs / 5),
       // Skip our own address, which a list of join addresses often contains.
       reach: async (target) =>
         keyOf(target.resolved) !== keyOf(engine.self.record) && (await reach(target, signal)),

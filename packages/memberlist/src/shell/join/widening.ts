@@ -16,18 +16,18 @@ type Limiter = <Result>(attempt: () => Promise<Result>) => Promise<Result>
  */
 export function widening(clock: Clock): Limiter {
   const starts: (() => void)[] = []
-  let atOnce: number = limits.joinConcurrency
+  let concurrency: number = limits.joinConcurrency
   let started = 0
   let ended = 0
   let cancelStall: CancelTimer | undefined
   const widen = (): void => {
-    atOnce = Math.min(2 * atOnce, limits.joinAttempts)
+    concurrency = Math.min(2 * concurrency, limits.joinAttempts)
     startMore()
   }
   const startMore = (): void => {
     cancelStall?.()
-    while (started < starts.length && started - ended < atOnce) starts[started++]()
-    if (started < starts.length && atOnce < limits.joinAttempts) {
+    while (started < starts.length && started - ended < concurrency) starts[started++]()
+    if (started < starts.length && concurrency < limits.joinAttempts) {
       cancelStall = clock.after(STALL_MS, widen)
     }
   }

@@ -112,11 +112,11 @@ export function fitted(prepared: Prepared, { maxPacketBytes }: Transport): Prepa
   const smaller = { ...prepared, settings }
   const room = metaRoom(smaller)
   if (room >= 0) return smaller
-  const least = maxPacketBytes - room
+  const min = maxPacketBytes - room
   throw badSetting(
     "the transport's maxPacketBytes",
     maxPacketBytes,
-    `at least ${least} with this name, label and encryption`,
+    `at least ${min} with this name, label and encryption`,
   )
 }
 
@@ -184,11 +184,11 @@ function checkRoom(security: PacketSecurity, settings: Settings): void {
   const needed = limits.metaBytes + limits.nameBytes + ALIVE_BYTES
   const budget = messageBudget(security, settings.udpBufferSize)
   if (budget >= needed) return
-  const least = needed + settings.udpBufferSize - budget
+  const min = needed + settings.udpBufferSize - budget
   throw badSetting(
     'udpBufferSize',
     settings.udpBufferSize,
-    `at least ${least} with this label and encryption`,
+    `at least ${min} with this label and encryption`,
   )
 }
 

@@ -4,7 +4,7 @@ import type { Copy, Hit, Recorded } from './hit-log.ts'
 /** The wire format of every throttler record: one string followed by finite numbers. */
 export type Row = readonly [text: string, ...numbers: number[]]
 
-function rows<Item>(least: number, of: (item: Item) => Row, from: (row: Row) => Item): Codec<Item> {
+function rows<Item>(min: number, of: (item: Item) => Row, from: (row: Row) => Item): Codec<Item> {
   return {
     write(writer, item) {
       const [text, ...numbers] = of(item)
@@ -14,7 +14,7 @@ function rows<Item>(least: number, of: (item: Item) => Row, from: (row: Row) => 
     read(reader) {
       const text = reader.text(reader.left)
       const numbers = Array.from({ length: reader.count(8) }, () => reader.double())
-      const isValid = numbers.length >= least && numbers.every(Number.isFinite)
+      const isValid = numbers.length >= min && numbers.every(Number.isFinite)
       return isValid ? from([text, ...numbers]) : undefined
     },
   }

@@ -118,8 +118,8 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
 
 function asWindowTake({ key, limit, ttlMs }: Hit): Take {
   // The limiter requires a limit and a window greater than 0.
-  const [most, windowMs] = [Math.max(Number.MIN_VALUE, limit), Math.max(1, ttlMs)]
-  return { key, operation: 'add', cost: 1, limit: most, windowMs }
+  const [max, windowMs] = [Math.max(Number.MIN_VALUE, limit), Math.max(1, ttlMs)]
+  return { key, operation: 'add', cost: 1, limit: max, windowMs }
 }
 
 function stateAfter(

@@ -20,7 +20,7 @@ const CANCEL_INTERVAL_MS = 500
  * each time that cancelling has no effect, because the server may be up but unable to react. It may
  * then keep the closed sessions, so replacing them quickly could use up its connections.
  */
-const patienceMs = backoff(2_000, 64_000)
+const timeoutMs = backoff(2_000, 64_000)
 const CLOSE_MS = 500
 /**
  * If new connections reach a different server, we still stay with the current one as long as it has
@@ -68,7 +68,7 @@ interface Job<Connection> {
 
 /**
  * A pool of at most four connections, all to the same server. If a caller gives up, its connection
- * stays in use until the statement has ended or `patienceMs` has passed. Urgent work, such as
+ * stays in use until the statement has ended or `timeoutMs` has passed. Urgent work, such as
  * renewals, goes first and has one connection reserved. If the database refuses more connections,
  * all work shares the existing ones.
  */
@@ -287,7 +287,7 @@ export class Pool<Connection extends PooledConnection> {
    */
   private async cancel(connection: Connection, ended: Promise<void>): Promise<void> {
     const { ignoredCancels, closing } = this
-    const deadline = systemClock.now() + patienceMs(ignoredCancels)
+    const deadline = systemClock.now() + timeoutMs(ignoredCancels)
     let [hasEnded, isReusable] = [false, true]
     while (!hasEnded && !closing.signal.aborted && systemClock.now() < deadline) {
       if (!(await connection.cancel(closing.signal))) isReusable = false

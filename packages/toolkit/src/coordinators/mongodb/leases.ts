@@ -95,10 +95,10 @@ export class MongodbLeases implements LeaseStore {
         passGuards(collections, taken),
         collections.stores.findOne({ _id: TOKEN_FLOOR }, { ...LIMITED, ...TOKEN }),
       ])
-      const least = BigInt(String(floor?.['token'] ?? 0)) + 1n
+      const min = BigInt(String(floor?.['token'] ?? 0)) + 1n
       if (passed.length < taken.length) this.fenced.endIdle()
-      const isOrdered = passed.every(({ token }) => token >= least)
-      return isOrdered ? passed : await this.take(collections, passed, least)
+      const isOrdered = passed.every(({ token }) => token >= min)
+      return isOrdered ? passed : await this.take(collections, passed, min)
     }, signal)
     const tokens = new Map(granted.map(({ _id, token }) => [_id, token]))
     return wanted.map(({ _id: id }, index) => {
@@ -147,11 +147,11 @@ export class MongodbLeases implements LeaseStore {
     return { ids, held: { _id: { $in: ids }, $expr: { $in: [grant, { $literal: grants }] } } }
   }
 
-  /** Returns the leases that this call has taken or extended. No token is below `least`. */
+  /** Returns the leases that this call has taken or extended. No token is below `min`. */
   private async take(
     { leases }: Collections,
     wanted: readonly RequestedLease[],
-    least: bigint,
+    min: bigint,
   ): Promise<GrantedLease[]> {
     const attempt = randomUUID()
     // Fencing tokens are derived from the clock, so that they keep growing after a restore from a
@@ -166,7 +166,7 @@ export class MongodbLeases implements LeaseStore {
     )
     const isOwn = { $eq: ['$holder', holder] }
     const isFree = { $or: [{ $not: '$holder' }, { $lte: ['$expiresAt', '$$NOW'] }] }
-    const token = { $max: [{ $cond: [isOwn, '$token', newToken] }, least] }
+    const token = { $max: [{ $cond: [isOwn, '$token', newToken] }, min] }
     const change = { attempt, holder, token, expiresAt: after(this.leaseMs) }
     const update = changeIf({ $or: [isOwn, isFree] }, change)
     const read = async (): Promise<(Document | null)[]> => {

@@ -125,7 +125,7 @@ export class MysqlLeases implements LeaseStore {
     const { app, leaseMs } = this
     const wanted = requests.map(({ name, holder }) => ({ id: idOf(app, name), name, holder }))
     let schema = ''
-    const [least, ...rows] = await this.database.query<
+    const [min, ...rows] = await this.database.query<
       'id' | 'token' | 'is_own' | 'is_free' | 'expiry'
     >((found) => {
       schema = found
@@ -134,7 +134,7 @@ export class MysqlLeases implements LeaseStore {
     // Count a lease as won only if this attempt has extended it. The holder may still own a lease
     // from an earlier attempt. If that lease's row was locked, our UPDATE skipped it, and the lease
     // may expire soon.
-    const won = rows.filter((row) => row.is_own === '1' && +row.expiry >= +least.expiry)
+    const won = rows.filter((row) => row.is_own === '1' && +row.expiry >= +min.expiry)
     if (won.length > 0) this.database.expectRenewals()
     this.idleFences.close(rows.filter((row) => row.is_free === '1').map(({ id }) => id))
     const tokens = new Map(won.map(({ id, token }) => [id, BigInt(token)]))

@@ -20,7 +20,7 @@ const SWEEP_MS = 60_000
  * scheduler may fire a little later. The wait stays under one second, which may be all that a
  * process gets to shut down after a termination signal.
  */
-const PATIENCE_MS = 800
+const TIMEOUT_MS = 800
 const POLL_MS = 100
 
 /**
@@ -30,7 +30,7 @@ const POLL_MS = 100
  */
 export class ClaimCalls {
   private readonly node: ClusterNode
-  /** The keys of recent `claim` calls. Each is kept for the call's `ttlMs` plus `PATIENCE_MS`. */
+  /** The keys of recent `claim` calls. Each is kept for the call's `ttlMs` plus `TIMEOUT_MS`. */
   private readonly recent = new Expiring(MAX_KEYS)
   private readonly sweepLater: () => void
 
@@ -45,7 +45,7 @@ export class ClaimCalls {
 
   add(key: string, ttlMs: number): void {
     const now = this.node.clock.now()
-    this.recent.set(now, key, { endsAt: now + ttlMs + PATIENCE_MS })
+    this.recent.set(now, key, { endsAt: now + ttlMs + TIMEOUT_MS })
     this.sweepLater()
   }
 
@@ -56,18 +56,18 @@ export class ClaimCalls {
    */
   async isCalledAnywhere(key: string, timeoutMs: number): Promise<boolean> {
     const { node } = this
-    const deadline = node.clock.now() + Math.min(timeoutMs, PATIENCE_MS)
+    const deadline = node.clock.now() + Math.min(timeoutMs, TIMEOUT_MS)
     let isCalledAnywhere = this.has(key)
     while (!isCalledAnywhere && !node.isClosed && node.membership.peers.length > 0) {
       const leftMs = deadline - node.clock.now()
       if (leftMs <= 0) break
-      const asking = node.membership.peers.map(async ({ name }) => {
+      const context = node.membership.peers.map(async ({ name }) => {
         const answer = await node.requests.request(name, CALLED, key, { timeoutMs: leftMs })
         if (answer !== true) throw new Error('That process has not tried to claim the key.')
         return true
       })
       const pause = sleep(node.clock, Math.min(POLL_MS, leftMs))
-      isCalledAnywhere = await Promise.any(asking).catch(() => pause.then(() => false))
+      isCalledAnywhere = await Promise.any(context).catch(() => pause.then(() => false))
     }
     return isCalledAnywhere
   }

@@ -17,7 +17,7 @@ const MAX_ASKED = 3
  * The longest that this process delays its first claim or lease while it waits for another process
  * to answer the store check. That process may be busy or unreachable.
  */
-const PATIENCE_MS = 1_500
+const TIMEOUT_MS = 1_500
 /**
  * How long to wait after a successful trial before checking the store again. A host name or a proxy
  * can start pointing at another server at any time.
@@ -67,7 +67,7 @@ export class CopyCheck {
   private running: Promise<void> | undefined
   /**
    * New claims and leases wait for this promise during the first store check. If the other process
-   * is slow to answer, the promise resolves after `PATIENCE_MS` without the result.
+   * is slow to answer, the promise resolves after `TIMEOUT_MS` without the result.
    */
   private awaited: Promise<unknown> | undefined
   private hasAsked = false
@@ -108,7 +108,7 @@ export class CopyCheck {
 
   /**
    * Holds back this process's first claims and leases until its store has been compared with that
-   * of another process. Waits at most `PATIENCE_MS` for that process to answer.
+   * of another process. Waits at most `TIMEOUT_MS` for that process to answer.
    *
    * Rejects if the store fails, or while the slower check for version 0.3 is running. The caller
    * should then retry later.
@@ -153,7 +153,7 @@ export class CopyCheck {
     const beganAt = clock.now()
     const written = this.claim(key)
     this.awaited = written.then(async () => {
-      await within(clock, PATIENCE_MS, this.running ?? Promise.resolve())
+      await within(clock, TIMEOUT_MS, this.running ?? Promise.resolve())
       if (generation === this.generation) this.hasAsked = true
     })
     this.awaited.catch(() => undefined)
@@ -173,8 +173,8 @@ export class CopyCheck {
    */
   private async isWonByOther(key: string): Promise<boolean> {
     for (const { name } of this.parts.references().slice(0, MAX_ASKED)) {
-      const asking = this.node.requests.request(name, TRIAL, key, { timeoutMs: ANSWER_MS })
-      const answer = await asking.catch(() => undefined)
+      const context = this.node.requests.request(name, TRIAL, key, { timeoutMs: ANSWER_MS })
+      const answer = await context.catch(() => undefined)
       if (typeof answer === 'boolean') return answer
     }
     throw new Error('No other process could claim the trial key.')

@@ -9,7 +9,7 @@ import { importClaim } from './claim-copies.ts'
 import {
   type Claim,
   isBack,
-  isLend,
+  isReserveRequest,
   isVoteRequest,
   RESERVATION_MS,
   type Reserve,
@@ -40,7 +40,7 @@ export class ProxyVotes implements Feature {
   start(): void {
     const { node } = this
     node.requests.handle(VOTE, isVoteRequest, (request): unknown => {
-      if (isLend(request)) return this.reserve(request.lend)
+      if (isReserveRequest(request)) return this.reserve(request.lend)
       return isBack(request)
         ? this.release(request.back.key, request.back.id)
         : this.commitClaims(request.taken)
@@ -71,10 +71,10 @@ export class ProxyVotes implements Feature {
     const ticket = new Ticket(key, id, token ?? 1, token === undefined ? RESERVATION_MS : LEASE_MS)
     const former = this.proxied.get(key)?.ticket
     if (former?.owner === id && former.number !== ticket.number) this.release(key, id)
-    const asking = new Promise<LeaseOutcome>((done) => {
+    const context = new Promise<LeaseOutcome>((done) => {
       driver.call(({ leases }) => leases.ask(ticket, { waits: false, floor: token ?? 0, done }))
     })
-    const outcome = await within(node.clock, ANSWER_MS, asking)
+    const outcome = await within(node.clock, ANSWER_MS, context)
     if (outcome === 'granted') {
       this.proxied.set(key, { ticket, at: now })
       return { type: 'lent', token: ticket.token > (token ?? 0) ? ticket.token : 0 }

@@ -69,9 +69,9 @@ const isReserve = fields<Reserve>({
   instance: optional(text),
   token: optional(integer),
 })
-export const isLend = fields({ lend: isReserve })
+export const isReserveRequest = fields({ lend: isReserve })
 export const isBack = fields({ back: fields({ key: text, id: text }) })
-export const isVoteRequest = either(isLend, isBack, fields({ taken: claims }))
+export const isVoteRequest = either(isReserveRequest, isBack, fields({ taken: claims }))
 export const isPull = fields<Pull>({
   cursor: number,
   instance: text,

@@ -7,7 +7,7 @@ import type { Driver } from './driver.ts'
 import { nameOf, STAYS, UNLINKED } from './protocol.ts'
 
 const TICK_MS = 500
-const MOST_NAMES = 32
+const MAX_NAMES = 32
 
 const isNames = list(text)
 
@@ -85,7 +85,7 @@ export class BusyHolders implements Feature {
 
   /**
    * Announces which members this process has not connected to yet, so that leaving acceptors keep
-   * serving those members. The list has at most `MOST_NAMES` names. It stops growing once this
+   * serving those members. The list has at most `MAX_NAMES` names. It stops growing once this
    * process has joined, because later processes announce their own lists.
    */
   private announce(): void {
@@ -94,7 +94,7 @@ export class BusyHolders implements Feature {
     this.isNew = phase === 'joining'
     const isUnmet = (name: string): boolean =>
       membership.get(name) !== undefined && state.instanceOf(name) === undefined
-    const unlinked = names.filter(isUnmet).slice(0, MOST_NAMES)
+    const unlinked = names.filter(isUnmet).slice(0, MAX_NAMES)
     if (unlinked.join() !== this.unlinked.join()) {
       state.set(UNLINKED, unlinked.length > 0 ? unlinked : undefined)
     }

@@ -175,7 +175,7 @@ export class ClaimHandover implements Feature {
     }
     const progressAt = (): number =>
       Math.max(since, machine.replication.progressAt, older.progressAt)
-    const stallsAt = (): number => (this.isAlone ? since : progressAt() + this.patienceMs(since))
+    const stallsAt = (): number => (this.isAlone ? since : progressAt() + this.timeoutMs(since))
     const hasFinished = await node.leaving.until(isDone, deadline, stallsAt)
     if (!hasFinished && !this.isSafe) node.leaving.warn(WARNING)
     // No process remains to take the claims, so reset the start time of the handover. If a new
@@ -239,7 +239,7 @@ export class ClaimHandover implements Feature {
     return log.size === 0 || staying.some(hasAll) || this.older.hasCopy
   }
 
-  private patienceMs(since: number): number {
+  private timeoutMs(since: number): number {
     if (!this.isSafe) return OUTAGE_MS
     const { driver } = this
     const { length } = this.successors

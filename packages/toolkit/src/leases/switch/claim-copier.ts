@@ -4,7 +4,7 @@ import type { PeerStore } from '../peers/peer-store.ts'
 import { attempt } from '../store/attempt.ts'
 import type { LeaseStore } from '../store/lease-store.ts'
 
-const COPIES_AT_ONCE = 16
+const COPY_CONCURRENCY = 16
 /**
  * While a deploy adds or removes the coordinator, a claim is won first at the coordinator and then
  * by the peers' vote. This prefix is added to the holder id that the peers store for such a claim,
@@ -50,7 +50,7 @@ export class ClaimCopier {
       )
     this.isCopying = true
     try {
-      while (claims.length > 0) await Promise.all(claims.splice(0, COPIES_AT_ONCE).map(copyOne))
+      while (claims.length > 0) await Promise.all(claims.splice(0, COPY_CONCURRENCY).map(copyOne))
       this.cursor = cursor
       this.onPage()
     } catch {

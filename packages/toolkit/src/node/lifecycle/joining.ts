@@ -205,14 +205,14 @@ export class Joining implements Feature {
    */
   private async untilQuiet(): Promise<void> {
     const { node, needsNoPeers } = this
-    let [quietMs, most] = [0, 0]
+    let [quietMs, max] = [0, 0]
     while (!this.hasResolved && !node.isClosed && !(quietMs >= QUIET_MS && needsNoPeers())) {
       await sleep(node.clock, SLOW_POLL_MS)
       const { peers } = node.membership
       const known = peers.length + peers.filter(({ name }) => node.state.instanceOf(name)).length
       const arrived = this.copies.reduce((sum, { measure }) => sum + (measure() ?? 0), known)
-      quietMs = arrived > most ? 0 : quietMs + SLOW_POLL_MS
-      most = Math.max(most, arrived)
+      quietMs = arrived > max ? 0 : quietMs + SLOW_POLL_MS
+      max = Math.max(max, arrived)
     }
   }
 

@@ -262,6 +262,6 @@ function isNearAllowance(heldBytes: number, room: number): boolean {
 const ADVICE = 'Reduce the load, add processes, or raise the heap limit with --max-old-space-size.'
 
 function describe({ name, bytes, maxBytes, hasNames }: Share): string {
-  const [used, most] = [bytes, maxBytes].map((each) => Math.ceil(each / 2 ** 20))
-  return `${name} (${used} of ${most} MiB in use${hasNames ? '; one handler, topic or the like can use half' : ''})`
+  const [used, max] = [bytes, maxBytes].map((each) => Math.ceil(each / 2 ** 20))
+  return `${name} (${used} of ${max} MiB in use${hasNames ? '; one handler, topic or the like can use half' : ''})`
 }

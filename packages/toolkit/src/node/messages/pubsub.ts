@@ -108,8 +108,8 @@ export class PubSub {
    */
   subscribe(topic: string, subscription: Subscription, isUrgent = true): void {
     if (this.receivers.size >= linkLimits.subscriptions) {
-      const most = linkLimits.subscriptions.toLocaleString('en')
-      const text = `A process may subscribe to ${most} topics at a time. End other subscriptions first.`
+      const max = linkLimits.subscriptions.toLocaleString('en')
+      const text = `A process may subscribe to ${max} topics at a time. End other subscriptions first.`
       throw new HearsayError('ERR_TOO_LARGE', text)
     }
     if (!this.shares.subscriptions.reserve(bytesOf(topic))) {

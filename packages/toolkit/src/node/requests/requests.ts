@@ -25,7 +25,7 @@ export type { Asking, AskOptions, Route }
 /** A function that answers requests from `cluster.ask`. */
 export type Handler<Data = never, Result = unknown> = (
   data: Data,
-  asking: Asking,
+  context: Asking,
 ) => Result | Promise<Result>
 
 /** A handler that encodes its response itself. It neither throws nor rejects. */
@@ -118,11 +118,11 @@ export class Requests {
     handler: Handler<NoInfer<Data>, Result>,
     options?: HandlerOptions,
   ): () => boolean {
-    const responder: Responder = (request, asking) => {
+    const responder: Responder = (request, context) => {
       try {
         const data = decodeOne(request)
         if (!accepts(data)) return this.refuse()
-        const result = handler(data, asking)
+        const result = handler(data, context)
         if (!isThenable(result)) return returned(result)
         return Promise.resolve(result).then(returned).catch(threw)
       } catch (error) {

@@ -4,13 +4,13 @@ import type { Host, Status } from './host.ts'
  * How long we wait for a process that is blocked, unreachable or missing from gossip, before a new
  * epoch may begin without its reply. The wait starts again whenever this process has stalled.
  */
-const PATIENCE_MS = 10_000
+const TIMEOUT_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
 /**
  * An event loop block counts as long once it has lasted this long. A process with such blocks may
  * answer only one request between two of them. Waiting for two replies could then exceed
- * `PATIENCE_MS`, especially as gossip reports each block late. So the proposer of a new epoch tries
+ * `TIMEOUT_MS`, especially as gossip reports each block late. So the proposer of a new epoch tries
  * to get by with one reply.
  */
 const LONG_STEP_MS = 3_500
@@ -287,7 +287,7 @@ export class PeerLiveness {
 
   /**
    * Whether to stop waiting for a process's reply: `isLost` is true, or the process has been
-   * unresponsive for `PATIENCE_MS`. One process behind a firewall must not block the other
+   * unresponsive for `TIMEOUT_MS`. One process behind a firewall must not block the other
    * processes forever.
    */
   isOverdue(id: string): boolean {
@@ -320,12 +320,12 @@ export class PeerLiveness {
    * Whether a process that blocks its event loop can still renew a lease with `durationMs` left. A
    * renewal can span two blocks: one before the request is sent, and one before the reply is read.
    *
-   * The result is always false for blocks of `PATIENCE_MS` or more, because the other processes
+   * The result is always false for blocks of `TIMEOUT_MS` or more, because the other processes
    * treat a process as gone after such a block. If the process were an acceptor, that could force a
    * new epoch without a majority.
    */
   stepsFit(id: string, durationMs: number): boolean {
-    return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)
+    return this.longestStepOf(id) < Math.min(durationMs / 2, TIMEOUT_MS)
   }
 
   /**
@@ -340,13 +340,13 @@ export class PeerLiveness {
     return this.stuck.get(id)?.longestMs ?? 0
   }
 
-  private hasLasted(since: number | undefined, durationMs = PATIENCE_MS): boolean {
+  private hasLasted(since: number | undefined, durationMs = TIMEOUT_MS): boolean {
     return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= durationMs
   }
 }
 
 /**
- * Whether a process with this status counts as lost once `PATIENCE_MS` has passed. Even an `absent`
+ * Whether a process with this status counts as lost once `TIMEOUT_MS` has passed. Even an `absent`
  * process gets that time, because it may be a new acceptor that gossip has not reported yet.
  */
 function isDown(status: Status): boolean {

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import type { Sink, Surroundings } from '../../src/output/streams.ts'
+import type { ProcessIo, Sink } from '../../src/output/streams.ts'
 
 /** A stream that keeps what is written to it. */
 export class FakeSink implements Sink {
@@ -42,12 +42,12 @@ export class FakeSink implements Sink {
   }
 }
 
-export interface FakeSurroundings extends Surroundings {
+export interface FakeSurroundings extends ProcessIo {
   readonly stdout: FakeSink
   readonly stderr: FakeSink
 }
 
-export function fakeSurroundings(
+export function fakeProcessIo(
   options: {
     readonly stdin?: string | Uint8Array
     readonly environment?: Readonly<Record<string, string>>
