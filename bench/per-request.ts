@@ -6,6 +6,7 @@ import { connect, type Socket } from 'node:net'
 import { type About, type Call, calls, REPLICAS } from './per-request/calls.ts'
 import { type Child, cpuOf, startChild } from './support/child.mjs'
 import { installPeers, type Server, startRedis } from './support/peers.mjs'
+import { REDIS_MODES } from './support/redis-modes.ts'
 import { progress, Report, ratio, readFlags, whole } from './support/report.mjs'
 import { compare, mean } from './support/turns.ts'
 
@@ -35,7 +36,7 @@ const report = new Report(TITLE, flags, {
 try {
   await start('hearsay', 'hearsay')
   for (const name of ['Redis', 'Redis again']) {
-    for (const mode of ['plain', 'pipelined']) await start(name, mode, await startRedis())
+    for (const mode of REDIS_MODES) await start(name, mode, await startRedis())
   }
   const rows: string[][] = []
   for (const [row, [call, name]] of Object.entries(calls).entries()) {

@@ -35,7 +35,7 @@ const [benchmark] = process.argv.slice(2)
 const results = readResults(benchmark)
 const sections = new Map([[benchmark, section(results)]])
 if (benchmark === 'throughput') {
-  const chart = barChart('Throughput, times that of Redis', ratiosOf(results))
+  const chart = barChart('Throughput, times that of the fastest broker', ratiosOf(results))
   writeFileSync(at('docs/images/throughput.svg'), chart)
 }
 rewrite('docs/benchmarks.md', (name) => sections.get(name))

@@ -1,4 +1,4 @@
-// How far the store's ratios to Go and etcd differ between runs, each with new processes.
+// The store's answers per CPU second beside Go and etcd, over several runs with new processes.
 //   npm run bench -- store-runs
 import { CONNECTIONS, calls } from './store/calls.ts'
 import { answersPer, type Load, runTurn } from './store/load.ts'
@@ -7,7 +7,7 @@ import { dataFolder, fill, installPrograms } from './store/setup.ts'
 import { Report, ratio, readFlags, whole } from './support/report.mjs'
 import { inTurns } from './support/turns.ts'
 
-const TITLE = 'The key/value store, run by run'
+const TITLE = 'The key/value store, per CPU second'
 const KEYS = 5_000
 const COLD_TURNS = 3
 const flags = readFlags(TITLE, {
@@ -49,41 +49,25 @@ async function measure(step: string): Promise<Record<'reads' | 'durable' | 'cold
 }
 
 const leadOf = ({ ours, theirs }: Rates): number => ours / theirs
-const cellsOf = (rates: Rates): string[] => [
-  whole(rates.ours),
-  whole(rates.theirs),
-  ratio(leadOf(rates)),
-]
 
 await installPrograms()
 const report = new Report(TITLE, flags, {
-  runs: `each with new processes, ${flags.warmup} s to warm up each load, and ${flags.turns} turns of 1 s`,
+  runs: `${flags.runs}, each with new processes, ${flags.warmup} s to warm up each load, and ${flags.turns} turns of 1 s. The rates are those of the run with the median ratio`,
 })
 const runs = []
 for (let run = 1; run <= flags.runs; run++) runs.push(await measure(`run ${run}`))
-report.plainTable(
-  [
-    'Per CPU second',
-    'Reads by `/v1/kv`',
-    'Go',
-    'Ratio',
-    'Writes to two disks',
-    'etcd',
-    'Ratio',
-    `Ratio in the first ${COLD_TURNS} s`,
-  ],
-  runs.map(({ reads, durable, cold }, place) => [
-    `Run ${place + 1}`,
-    ...[reads, durable].flatMap(cellsOf),
-    ratio(leadOf(cold)),
-  ]),
-)
-for (const [name, rival] of [
-  ['reads', 'go'],
-  ['durable', 'etcd'],
+const rows: string[][] = []
+for (const [name, rival, title] of [
+  ['reads', 'go', 'Reads by `/v1/kv`, against Go'],
+  ['durable', 'etcd', 'Writes to two disks, against etcd'],
+  ['cold', 'etcd', `The same in the first ${COLD_TURNS} s`],
 ] as const) {
   const sorted = runs.map((run) => run[name]).sort((one, other) => leadOf(one) - leadOf(other))
   const { ours, theirs } = sorted[(sorted.length - 1) >> 1]
-  report.keep(name, { ours, [rival]: theirs, leads: sorted.map(leadOf) })
+  const leads = sorted.map(leadOf)
+  report.keep(name, { ours, [rival]: theirs, leads })
+  const range = `${ratio(Math.min(...leads))} to ${ratio(Math.max(...leads))}`
+  rows.push([title, whole(ours), whole(theirs), range])
 }
+report.plainTable(['Per CPU second', 'hearsay', 'Rival', 'Ratio'], rows)
 report.finish()

@@ -105,11 +105,8 @@ await fill([memory, disk], flags.keys, keys)
 await measure('warming up again', grown, REWARM_TURNS, { keys })
 const large = await measure(`${whole(keys)} keys`, grown, flags.turns, { keys })
 report.plainTable(
-  ['CPU for one answer, µs', `${whole(flags.keys)} keys`, `${whole(keys)} keys`, 'Growth'],
-  grown.map((load) => {
-    const [before, after] = [busy, large].map((measured) => 1e6 / perCpu(measured(load)))
-    return [load.name, before.toFixed(1), after.toFixed(1), ratio(after / before)]
-  }),
+  ['CPU for one answer', `Growth from ${whole(flags.keys)} to ${whole(keys)} keys`],
+  grown.map((load) => [load.name, ratio(perCpu(busy(load)) / perCpu(large(load)))]),
 )
 
 for (const server of [memory, disk, etcd, bare]) await server.stop()

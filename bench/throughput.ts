@@ -32,12 +32,12 @@ for (const [row, { id, name }] of loads.entries()) {
   const results = await compare(name, contenders, flags, (each) => measure(each, row), timeOf)
   const series = [...results.values()]
   const [ours, ...theirs] = series.map((each) => 1e6 / timeOf(each))
-  const [redis] = theirs
+  const [redis, redisTls, nats] = theirs
   const [again] = theirs.splice(-1)
   const cpu = series.slice(0, -1).map((each) => mean(each.map(({ cpuUs }) => cpuUs)).toFixed(1))
   rates.push([name, whole(ours), ...theirs.map((each) => ratio(ours / each)), ratio(again / redis)])
   costs.push([name, ...cpu])
-  report.keep(id, { ours, redis })
+  report.keep(id, { ours, redis, redisTls, nats })
 }
 const times = RIVALS.map((name) => `hearsay ÷ ${name}`)
 report.table(['Workload', 'hearsay, calls per second', ...times, 'Second Redis ÷ Redis'], rates)

@@ -5,6 +5,7 @@ import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { serve } from '../support/child.mjs'
 import { HOST, joinWithKey } from '../support/keyed-cluster.ts'
+import { type Corkable, corkEachTurn } from '../support/redis-modes.ts'
 import { type About, type Call, REPLICAS } from './calls.ts'
 
 type Driver = Record<Exclude<Call, 'nothing'>, (serial: number) => Promise<unknown>> & {
@@ -13,7 +14,7 @@ type Driver = Record<Exclude<Call, 'nothing'>, (serial: number) => Promise<unkno
 }
 
 /** The client is installed by the benchmark, so the parts that it uses are declared here. */
-interface RedisClient {
+interface RedisClient extends Corkable {
   on(event: 'message', listener: (topic: string, text: string) => void): void
   subscribe(...topics: string[]): Promise<unknown>
   publish(topic: string, text: string): Promise<unknown>
@@ -66,14 +67,15 @@ async function hearsay(seedPort: number): Promise<Driver> {
   }
 }
 
-async function redis(port: number, enableAutoPipelining: boolean): Promise<Driver> {
+async function redis(port: number, mode: string): Promise<Driver> {
   const require = createRequire(new URL('../../.cache/bench/peers/', import.meta.url))
   const { Redis } = require('ioredis') as { Redis: new (options: object) => RedisClient }
-  const client = new Redis({ host: HOST, port, enableAutoPipelining })
+  const client = new Redis({ host: HOST, port, enableAutoPipelining: mode === 'pipelined' })
   const subscriber = new Redis({ host: HOST, port })
   subscriber.on('message', (_room, text) => listener(JSON.parse(text)))
   await subscriber.subscribe(...ROOMS)
   await client.set('key', JSON.stringify(ANSWER))
+  if (mode === 'corked') corkEachTurn(client)
   client.defineCommand('take', { numberOfKeys: 1, lua: TAKE })
   client.defineCommand('unlock', { numberOfKeys: 1, lua: UNLOCK })
   return {
@@ -95,7 +97,7 @@ async function redis(port: number, enableAutoPipelining: boolean): Promise<Drive
 }
 
 const [kind, port] = process.argv.slice(2)
-const driver = await (kind === 'hearsay' ? hearsay(+port) : redis(+port, kind === 'pipelined'))
+const driver = await (kind === 'hearsay' ? hearsay(+port) : redis(+port, kind))
 const server = createServer(({ url = '' }, response) => {
   const [, call, serial] = url.split('/') as [string, Call, string]
   if (call === 'nothing') response.end('ok')

@@ -33,7 +33,7 @@ export function barChart(title: string, ratios: readonly Ratio[]): string {
     `<text x="12" y="22" font-weight="600">${escaped(title)}</text>`,
     ...bars,
     `<line x1="${x(1)}" x2="${x(1)}" y1="${TOP - 8}" y2="${height - 12}"/>`,
-    `<text x="${x(1)}" y="${TOP - 13}" text-anchor="middle">Redis</text>`,
+    `<text x="${x(1)}" y="${TOP - 13}" text-anchor="middle">equal</text>`,
     ...labels,
     '</svg>\n',
   ].join('\n')

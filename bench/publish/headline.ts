@@ -1,6 +1,6 @@
 // The table of the READMEs.
 import { whole } from '../support/report.mjs'
-import { markdownTable, type Pair, type Results } from './results.ts'
+import { markdownTable, type Pair, type Results, strongestRival } from './results.ts'
 
 type Language = 'en' | 'zh'
 
@@ -94,13 +94,8 @@ export function headlineTable(
   return markdownTable({ head: words[language].head, rows })
 }
 
-function rivalOf(pair: Pair): [name: string, figure: number] {
-  if ('go' in pair) return ['Go', pair.go]
-  return 'etcd' in pair ? ['etcd', pair.etcd] : ['Redis', pair.redis]
-}
-
 function cellsOf(pair: Pair, { unit }: Headline, language: Language): string[] {
-  const [rival, theirs] = rivalOf(pair)
+  const { name: rival, figure: theirs } = strongestRival(pair, unit === undefined ? 'rate' : 'cost')
   const rounded = (value: number): string => (value < 10 ? value.toPrecision(2) : whole(value))
   const amount = (value: number): string => rounded(value) + (unit === undefined ? '' : ` ${unit}`)
   const lead = unit === undefined ? pair.ours / theirs : theirs / pair.ours

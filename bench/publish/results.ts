@@ -5,12 +5,22 @@ export interface Table {
   readonly rows: readonly (readonly string[])[]
 }
 
-/** The same figure for hearsay and for its rival. */
+const rivalNames = {
+  go: 'Go',
+  etcd: 'etcd',
+  redis: 'Redis',
+  redisTls: 'Redis with TLS',
+  nats: 'NATS',
+}
+
+type Rival = keyof typeof rivalNames
+
+/** The same figure for hearsay and for its rivals. */
 export type Pair = {
   readonly ours: number
   /** How many times better hearsay was in each run, if the figures are those of the median run. */
   readonly leads?: readonly number[]
-} & ({ readonly redis: number } | { readonly go: number } | { readonly etcd: number })
+} & Readonly<Partial<Record<Rival, number>>>
 
 /** What `Report.finish` writes. */
 export interface Results {
@@ -34,12 +44,25 @@ export function readResults(name: string): Results {
   return JSON.parse(readFileSync(file, 'utf8')) as Results
 }
 
-/** The first ratio in each row of the first table, which is the one to Redis. */
-export function ratiosOf({ tables }: Results): Ratio[] {
-  return tables[0].rows.flatMap(([name, ...cells]) => {
-    const cell = cells.find((each) => /^[\d.]+x$/.test(each))
-    return cell === undefined ? [] : { name, value: Number.parseFloat(cell) }
+/** The rival with the highest rate, or with the lowest cost. */
+export function strongestRival(
+  pair: Pair,
+  kind: 'rate' | 'cost',
+): { name: string; figure: number } {
+  const rivals = Object.entries(rivalNames).flatMap(([rival, name]) => {
+    const figure = pair[rival as Rival]
+    return figure === undefined ? [] : { name, figure }
   })
+  rivals.sort((one, other) => one.figure - other.figure)
+  return rivals[kind === 'cost' ? 0 : rivals.length - 1]
+}
+
+/** Each row of the first table, with hearsay's rate as a multiple of the fastest rival's. */
+export function ratiosOf({ tables, results }: Results): Ratio[] {
+  return Object.values(results).map((pair, row) => ({
+    name: tables[0].rows[row][0],
+    value: pair.ours / strongestRival(pair, 'rate').figure,
+  }))
 }
 
 export function markdownTable({ head, rows }: Table): string {

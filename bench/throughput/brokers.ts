@@ -2,9 +2,10 @@
 import { Buffer } from 'node:buffer'
 import { createRequire } from 'node:module'
 import { HOST } from '../support/keyed-cluster.ts'
+import { type Corkable, corkEachTurn } from '../support/redis-modes.ts'
 import { ANSWER, type Driver, LIMIT, TOPICS, withDate } from './loads.ts'
 
-interface RedisClient {
+interface RedisClient extends Corkable {
   set(key: string, value: string): Promise<unknown>
   get(key: string): Promise<string>
   publish(topic: string, data: Buffer | string): Promise<unknown>
@@ -40,6 +41,7 @@ export async function redis(port: number, modes: readonly string[]): Promise<Dri
     enableAutoPipelining: modes.includes('pipelined'),
   })
   await client.set('key', JSON.stringify(ANSWER))
+  if (modes.includes('corked')) corkEachTurn(client)
   const { RateLimiterRedis } = require('rate-limiter-flexible') as {
     RateLimiterRedis: RedisLimiter
   }

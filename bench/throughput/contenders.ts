@@ -1,5 +1,6 @@
 import { type Child, startChild } from '../support/child.mjs'
 import { type Server, startNats, startRedis } from '../support/peers.mjs'
+import { REDIS_MODES } from '../support/redis-modes.ts'
 import { progress } from '../support/report.mjs'
 
 export interface Contender {
@@ -18,7 +19,7 @@ interface Kind {
 type Name = keyof typeof kinds
 
 const PROCESSES = 4
-const redis = { settings: [['redis'], ['redis', 'pipelined']], startServer: startRedis }
+const redis = { settings: REDIS_MODES.map((mode) => ['redis', mode]), startServer: startRedis }
 const kinds = {
   hearsay: { settings: [['hearsay']] },
   Redis: redis,
