@@ -3,6 +3,7 @@
 //
 // A block of ```js is plain JavaScript, one of ```ts is TypeScript. A block that imports something
 // begins a program; the blocks after it that import nothing belong to the same program.
+// A program must finish its last statement, unless the line above its first block is <!-- endless -->.
 import { spawn } from 'node:child_process'
 import {
   existsSync,
@@ -13,12 +14,17 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { add, outcome, root, run } from './commands.mjs'
 
-/** A server goes on for ever: one that has not failed by then is taken to work. */
-const ENOUGH_MS = 6_000
+/** The time in which a program must finish its last statement, even on a busy machine. */
+const TIMEOUT_MS = 60_000
+/** How long a server must then run on without failing. The examples' timers fire within a second. */
+const WATCH_MS = 2_000
+/** How long an endless program must run without failing. */
+const ENDLESS_MS = 6_000
+const END_MARK = '[the last statement has finished]'
 const AT_ONCE = 4
 /** A wrong argument only causes a warning, and the program runs on. */
 const BAD_ARGUMENT = /^hearsay: (new )?[\w.]+: .*(ignore[sd]|must be of type|has no effect)/m
@@ -44,11 +50,15 @@ export function programsIn(text) {
   for (const { 1: language, 2: code, index } of text.matchAll(/^```(js|ts)\n(.*?)^```/gms)) {
     const last = programs.at(-1)
     if (/^import /m.test(code) || last?.language !== language) {
-      programs.push({ language, code, line: text.slice(0, index).split('\n').length + 1 })
+      const above = text.slice(0, index)
+      const isEndless = above.trimEnd().endsWith('<!-- endless -->')
+      programs.push({ language, code, isEndless, line: above.split('\n').length + 1 })
     } else last.code += `\n${code}`
   }
   return programs
 }
+
+export const withEndMark = (code) => `${code}\nconsole.log('${END_MARK}')\nexport {}\n`
 
 /** Writes them to files, each once: a translation has the same. Gives their names without extension. */
 function save(documents) {
@@ -57,12 +67,19 @@ function save(documents) {
   writeFileSync(join(folder, 'package.json'), '{ "name": "documents", "type": "module" }')
   const programs = new Map()
   for (const page of documents) {
-    for (const { language, code, line } of programsIn(readFileSync(join(root, page), 'utf8'))) {
+    for (const { language, code, isEndless, line } of programsIn(
+      readFileSync(join(root, page), 'utf8'),
+    )) {
       if (programs.has(code)) continue
       const name = `${page.replace(/\.md$/, '').replaceAll(/[/.]/g, '-')}-line-${line}`
-      writeFileSync(join(folder, `${name}.${language}`), `${code}\nexport {}\n`)
+      writeFileSync(join(folder, `${name}.${language}`), withEndMark(code))
       // A program that needs a cluster's key runs on several hosts, in readme-hosts.suite.ts.
-      programs.set(code, { name, language, needsHosts: code.includes('process.env.CLUSTER_KEY') })
+      programs.set(code, {
+        name,
+        language,
+        isEndless,
+        needsHosts: code.includes('process.env.CLUSTER_KEY'),
+      })
     }
   }
   return [...programs.values()]
@@ -83,28 +100,40 @@ async function compile(programs, language, options) {
   return code === 0 || (lines.length > 0 && lines.every(isFine))
 }
 
-/** Runs it until it ends or has run for long enough; gives what it wrote if it failed. */
-function failureOf(name) {
+/** Runs a program that has the end mark. If it fails, returns the reason and its output. */
+export function failureOf(
+  file,
+  { isEndless, timeoutMs = isEndless ? ENDLESS_MS : TIMEOUT_MS, watchMs = WATCH_MS },
+) {
   // Processes find each other through files there: each program is alone.
-  const alone = mkdtempSync(join(folder, 'temporary-'))
+  const alone = mkdtempSync(join(dirname(file), 'temporary-'))
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, [`${name}.js`], {
-      cwd: folder,
+    const child = spawn(process.execPath, [file], {
+      cwd: dirname(file),
       // Servers in documents listen on PORT: any free one.
       env: { PATH: process.env.PATH, TMPDIR: alone, TEMP: alone, PORT: '0' },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     let written = ''
+    let hasFinished = false
+    const kill = () => child.kill('SIGKILL')
+    let timer = setTimeout(kill, timeoutMs)
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (bytes) => {
         written += bytes
+        if (hasFinished || !written.includes(END_MARK)) return
+        hasFinished = true
+        clearTimeout(timer)
+        timer = setTimeout(kill, watchMs)
       })
     }
-    const enough = setTimeout(() => child.kill('SIGKILL'), ENOUGH_MS)
     child.on('close', (code, signal) => {
-      clearTimeout(enough)
-      const works = (code === 0 || signal === 'SIGKILL') && !BAD_ARGUMENT.test(written)
-      resolve(works ? undefined : `${name} failed:\n${written}`)
+      clearTimeout(timer)
+      const fail = (reason) => resolve(`${basename(file)} ${reason}:\n${written}`)
+      const wasStopped = child.killed && signal === 'SIGKILL'
+      if ((code !== 0 && !wasStopped) || BAD_ARGUMENT.test(written)) fail('failed')
+      else if (!hasFinished && !isEndless) fail('did not finish its last statement')
+      else resolve(undefined)
     })
   })
 }
@@ -112,22 +141,25 @@ function failureOf(name) {
 export async function documents(chosen = pages()) {
   const programs = save(chosen)
   const loose = ['--allowJs', '--checkJs', '--noEmit', '--strict', 'false']
-  const types = add(
-    outcome(await compile(programs, 'ts', ['--strict'])),
-    outcome(await compile(programs, 'js', loose)),
-  )
+  const typescript = outcome(await compile(programs, 'ts', ['--strict']))
+  // JavaScript needs no output of the compiler, so its types are checked while the programs run.
+  const javascript = compile(programs, 'js', loose)
   const failures = []
   const waiting = programs.filter(({ needsHosts }) => !needsHosts)
   const runAll = async () => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const failure = await failureOf(next.name)
+      const failure = await failureOf(join(folder, `${next.name}.js`), next)
       if (failure !== undefined) failures.push(failure)
     }
   }
   await Promise.all(Array.from({ length: AT_ONCE }, runAll))
   for (const failure of failures) console.error(failure)
   const { length: failed } = failures
-  return add(types, { passed: programs.length - failed, failed, skipped: 0 })
+  return add(add(typescript, outcome(await javascript)), {
+    passed: programs.length - failed,
+    failed,
+    skipped: 0,
+  })
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
