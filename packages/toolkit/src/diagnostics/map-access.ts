@@ -97,8 +97,8 @@ export class MapAccess {
     }
     // Add a second to the timeout, because a write waits that long for another process to confirm
     // it.
-    const context = this.node.requests.ask(member, MAP, request, { timeoutMs: timeoutMs + 1_000 })
-    return (await context.catch(rethrowCause)) as MapAnswer
+    const reply = this.node.requests.ask(member, MAP, request, { timeoutMs: timeoutMs + 1_000 })
+    return (await reply.catch(rethrowCause)) as MapAnswer
   }
 
   /** Whether any application process has joined the cluster. Agents do not count. */

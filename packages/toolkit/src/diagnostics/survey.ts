@@ -31,8 +31,8 @@ export async function askEveryone<Answer>(
   const names = [node.self.name, ...peers]
   const left = new Set<string>()
   const stopWatching = node.membership.absent.add((name, how) => how === 'left' && left.add(name))
-  const context = Promise.all(names.map((name) => askOne(node, name, survey)))
-  const answered = await node.keepAlive.during(context)
+  const replies = Promise.all(names.map((name) => askOne(node, name, survey)))
+  const answered = await node.keepAlive.during(replies)
   stopWatching()
   return names.filter((name, index) => !answered[index] && !left.has(name)).sort()
 }

@@ -176,8 +176,8 @@ export class Placement {
     const request: OpenRequest = { name, id, mayDecline }
     let result: OpenResult | undefined
     try {
-      const context = this.node.requests.request(member, OPEN, request, { timeoutMs: OPEN_MS })
-      result = (await context) as OpenResult | undefined
+      const reply = this.node.requests.request(member, OPEN, request, { timeoutMs: OPEN_MS })
+      result = (await reply) as OpenResult | undefined
     } catch (error) {
       const { code, cause } = error as HearsayError
       if (code === 'ERR_HANDLER') {

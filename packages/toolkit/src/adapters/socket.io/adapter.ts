@@ -246,16 +246,16 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
   }
 
   protected override doPublishResponse(requester: string, answer: ClusterResponse): Promise<void> {
-    const context = new Channel<ClusterResponse>(this.cluster, `socket.io:${requester}`)
+    const replies = new Channel<ClusterResponse>(this.cluster, `socket.io:${requester}`)
     if (answer.type !== MessageType.FETCH_SOCKETS_RESPONSE)
-      void context.send(answer, { self: true })
-    else if (context.send(answer, { self: true, exact: true }) === false) {
+      void replies.send(answer, { self: true })
+    else if (replies.send(answer, { self: true, exact: true }) === false) {
       const sockets = (answer.data.sockets as Record<string, unknown>[]).map((socket) => ({
         ...socket,
         handshake: sendable(socket['handshake']),
         data: sendable(socket['data']),
       }))
-      void context.send({ ...answer, data: { ...answer.data, sockets } }, { self: true })
+      void replies.send({ ...answer, data: { ...answer.data, sockets } }, { self: true })
     }
     return Promise.resolve()
   }

@@ -61,13 +61,13 @@ export class ClaimCalls {
     while (!isCalledAnywhere && !node.isClosed && node.membership.peers.length > 0) {
       const leftMs = deadline - node.clock.now()
       if (leftMs <= 0) break
-      const context = node.membership.peers.map(async ({ name }) => {
+      const replies = node.membership.peers.map(async ({ name }) => {
         const answer = await node.requests.request(name, CALLED, key, { timeoutMs: leftMs })
         if (answer !== true) throw new Error('That process has not tried to claim the key.')
         return true
       })
       const pause = sleep(node.clock, Math.min(POLL_MS, leftMs))
-      isCalledAnywhere = await Promise.any(context).catch(() => pause.then(() => false))
+      isCalledAnywhere = await Promise.any(replies).catch(() => pause.then(() => false))
     }
     return isCalledAnywhere
   }

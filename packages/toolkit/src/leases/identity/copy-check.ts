@@ -173,8 +173,8 @@ export class CopyCheck {
    */
   private async isWonByOther(key: string): Promise<boolean> {
     for (const { name } of this.parts.references().slice(0, MAX_ASKED)) {
-      const context = this.node.requests.request(name, TRIAL, key, { timeoutMs: ANSWER_MS })
-      const answer = await context.catch(() => undefined)
+      const reply = this.node.requests.request(name, TRIAL, key, { timeoutMs: ANSWER_MS })
+      const answer = await reply.catch(() => undefined)
       if (typeof answer === 'boolean') return answer
     }
     throw new Error('No other process could claim the trial key.')

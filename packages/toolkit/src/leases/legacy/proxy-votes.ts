@@ -71,10 +71,10 @@ export class ProxyVotes implements Feature {
     const ticket = new Ticket(key, id, token ?? 1, token === undefined ? RESERVATION_MS : LEASE_MS)
     const former = this.proxied.get(key)?.ticket
     if (former?.owner === id && former.number !== ticket.number) this.release(key, id)
-    const context = new Promise<LeaseOutcome>((done) => {
+    const reply = new Promise<LeaseOutcome>((done) => {
       driver.call(({ leases }) => leases.ask(ticket, { waits: false, floor: token ?? 0, done }))
     })
-    const outcome = await within(node.clock, ANSWER_MS, context)
+    const outcome = await within(node.clock, ANSWER_MS, reply)
     if (outcome === 'granted') {
       this.proxied.set(key, { ticket, at: now })
       return { type: 'lent', token: ticket.token > (token ?? 0) ? ticket.token : 0 }

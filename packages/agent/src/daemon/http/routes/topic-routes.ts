@@ -79,7 +79,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
         const { any, member, owner = '', timeout: timeoutMs } = query
         const to = any ? ({ any } as const) : (member ?? { owner })
         const data = readData(client, bytes)
-        const context = askUntilInterrupted([client.gone, leaving], (signal) =>
+        const reply = askUntilInterrupted([client.gone, leaving], (signal) =>
           requireLinks(cluster).ask(
             to,
             name,
@@ -88,7 +88,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
           ),
         )
         client.tookEffect()
-        const result = await context
+        const result = await reply
         const headers = (type: string) => ({ 'content-type': type, 'cache-control': 'no-store' })
         return result instanceof Uint8Array
           ? new Reply(result, headers('application/octet-stream'))
