@@ -7,7 +7,7 @@ import { type Database, engines, JOB_RUN, startHolder } from './databases.ts'
 import { buildReader } from './release.ts'
 import { CLAIMS } from './stored.ts'
 
-const releases = ['0.4', '0.5', '0.6', '0.7', '0.8', '0.9']
+const releases = ['0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10']
 // MariaDB has the format of MySQL.
 const chosen = engines.filter(({ engine }) => IS_ALL || engine !== 'MariaDB')
 

@@ -15,7 +15,7 @@ import {
 import { buildReader } from './release.ts'
 import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from './stored.ts'
 
-const releases = ['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9']
+const releases = ['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10']
 
 // The releases take turns, since the fixtures and the servers have fixed ports.
 describe.each(releases)('With data written by release %s,', (release) => {
