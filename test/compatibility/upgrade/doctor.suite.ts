@@ -14,7 +14,7 @@ async function viewOf(agent) {
 }
 
 // The command of 0.3 rejects every verdict that has a subject, as those of all later agents may.
-it.for(variants(LAST_RELEASE, '0.6', '0.4'))(
+it.for(variants(LAST_RELEASE, '0.9', '0.6', '0.4'))(
   'doctor works in a cluster with members of release %s',
   async (release) => {
     const [older, current] = [hearsayOf(await buildRelease(RELEASES[release])), hearsayOf()]
@@ -28,9 +28,11 @@ it.for(variants(LAST_RELEASE, '0.6', '0.4'))(
     await withVerdict.fetch('/v1/join', { method: 'POST', headers, body })
     await until('a verdict', async () => (await viewOf(withVerdict)).verdicts.length === 1)
     await until('a notice', async () => (await viewOf(withNotice)).notices.length === 1)
+    // The commands before 0.10 ignore notices.
+    const notice = release === LAST_RELEASE ? 'new has reached none of the join addresses' : 'alone'
     expect(await Promise.all([doctor(older, withVerdict), doctor(older, withNotice)])).toEqual([
       [1, expect.stringContaining('mistyped has reached none of the join addresses')],
-      [0, expect.stringContaining('alone')],
+      [0, expect.stringContaining(notice)],
     ])
 
     await new Process([...current, 'join', old.gossip, '--http', withNotice.http]).ended

@@ -5,6 +5,7 @@ import { connect, createServer } from 'node:net'
 import { expect, it } from 'vitest'
 import { buildRelease, LAST_RELEASE, RELEASES } from '../../compatibility/upgrade/release.ts'
 import { defer, hearsayOf, Process, startAgent } from '../../support/index.ts'
+import { IS_ALL } from '../../support/variants.ts'
 
 /** A TCP proxy to an agent, which can drop its connections and hold back new ones. */
 async function proxyTo(agent) {
@@ -47,7 +48,9 @@ async function follow(agent, words, hearsay = hearsayOf()) {
 const put = (agent, key) => agent.fetch(`/v1/kv/${key}`, { method: 'PUT', body: 'x' })
 const setMeta = (agent, body) => agent.fetch('/v1/self/meta', { method: 'PUT', body })
 const publish = (agent) => agent.fetch('/v1/topics/news', { method: 'POST', body: '1' })
-const lastRelease = async () => hearsayOf(await buildRelease(RELEASES[LAST_RELEASE]))
+/** 0.9 is the last release whose streams have no opening position. Only `--all` builds it. */
+const olderRelease = async () =>
+  hearsayOf(await buildRelease(RELEASES[IS_ALL ? '0.9' : LAST_RELEASE]))
 
 it.each([
   ['kv watch', (agent) => put(agent, 'a'), { type: 'put', key: 'a' }],
@@ -79,7 +82,7 @@ it("`kv watch` shows a write that was made during its agent's restart, even if t
 })
 
 it('`kv watch` misses no write if its connection breaks before the first event, even when the agent runs the previous release', async () => {
-  const agent = await startAgent([], { hearsay: await lastRelease() })
+  const agent = await startAgent([], { hearsay: await olderRelease() })
   const { command, proxy } = await follow(agent, ['kv', 'watch'])
   await proxy.interruptDuring(() => put(agent, 'a'))
   expect(await command.event({ type: 'put' })).toMatchObject({ key: 'a' })
@@ -96,7 +99,7 @@ it.each([
     const { command } = await follow(
       agent,
       [...line.split(' '), '--count', '1'],
-      await lastRelease(),
+      await olderRelease(),
     )
     await act(agent)
     expect(await command.ended).toBe(0)
