@@ -17,6 +17,7 @@ import { decodeRecord } from '../wire/write.ts'
 import { migrate } from './migration.ts'
 import { type CancelTimer, type KvRuntime, systemRuntime } from './runtime.ts'
 import { type BatchSource, Saver } from './saver.ts'
+import { Undelivered } from './undelivered.ts'
 
 interface Listener {
   onEvent(event: ReplicaEvent): void
@@ -42,6 +43,9 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
    * lost.
    */
   onSourceLost: ((member: string) => void) | undefined
+  /** The links' measure of progress, which `start` sets. See `ReplicaEffects.stalledMs`. */
+  stalledMs = (_member: string): number => Number.POSITIVE_INFINITY
+  private readonly undelivered = new Undelivered()
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
   private readonly timers = new Set<CancelTimer>()
@@ -96,7 +100,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   }
 
   /** Starts replication under this member name. Call it only once. */
-  start(name: string, send: Send): void {
+  start(name: string, send: Send, stalledMs = this.stalledMs): void {
+    this.stalledMs = stalledMs
     this.sendTo = send
     this.replica.start(this.instant(), name)
   }
@@ -140,6 +145,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   }
 
   send(member: string, bytes: Uint8Array, token?: SendToken): void {
+    if (token === undefined && !this.undelivered.add(member, bytes)) return
     void this.deliver(member, bytes, token)
   }
 
@@ -195,6 +201,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     // The driver does not resend a lost message. The replica repeats unanswered requests, and a
     // member that missed a push finds those writes when it next compares its entries with ours.
     if (!this.isClosed) await this.sendTo?.(member, bytes)
+    this.undelivered.delete(member, bytes)
     if (token !== undefined && !this.isClosed) this.replica.sendFinished(this.instant(), token)
   }
 

@@ -23,6 +23,8 @@ interface Comparison {
   readonly wantsAll: boolean
   /** The request that is waiting for an answer. It is resent if the answer does not come. */
   pending: MessageOf<'compare'> | MessageOf<'lack'>
+  /** When the pending request was first sent, and when it was last sent. */
+  askedAt: number
   sentAt: number
   tries: number
   leaves: number[]
@@ -144,6 +146,7 @@ export class Comparisons {
       startedAt: now,
       wantsAll,
       pending,
+      askedAt: now,
       sentAt: now,
       tries: 1,
       leaves: [],
@@ -171,8 +174,13 @@ export class Comparisons {
     const { current } = this
     const { at, settings } = this.core
     if (current === undefined) return
-    if (at.now - current.sentAt < settings.answerMs * current.tries) return
-    if (current.tries < MOST_TRIES) {
+    const { peer, askedAt, sentAt, tries } = current
+    if (at.now - sentAt < settings.answerMs * Math.min(tries, MOST_TRIES)) return
+    // Wait for an answer that is crossing a slow line. But if the peer is sending large values
+    // first, give the other peers their turn. Those values arrive without a comparison.
+    const isUnderWay =
+      this.core.mayBeUnderWay(peer.name, askedAt) && !this.inbox.isFetchingFrom(peer)
+    if (tries < MOST_TRIES || isUnderWay) {
       current.tries++
       this.ask(current)
       return
@@ -335,6 +343,7 @@ export class Comparisons {
       leaves.push({ leaf, digests })
     }
     current.pending = { type: 'lack', request: ++this.requests, room, leaves }
+    current.askedAt = this.core.at.now
     current.tries = 1
     this.ask(current)
   }

@@ -6,12 +6,28 @@ import { CopySources } from './copy-sources.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, SendToken } from './effects.ts'
 import type { Peers } from './peers.ts'
 import type { ReplicaState } from './state.ts'
-import type { Origin } from './write.ts'
+import type { Origin, Write } from './write.ts'
 
 /** The interval of a replica's periodic work, such as retrying requests and sending statuses. */
 export const ROUND_MS = 200
 
+/** A transfer counts as stalled after this time without progress. */
+export const STALL_MS = 5_000
+/**
+ * The link's progress may come from other traffic, such as topics. So it excuses a peer that owes
+ * us an answer only for this long.
+ */
+const LONGEST_EXCUSE_MS = 300_000
+
 export type ReplicaRequest = MessageOf<'compare'> | MessageOf<'lack'> | MessageOf<'fetch'>
+
+/** One of our answers that is in flight. */
+export interface PendingAnswer {
+  readonly request: ReplicaRequest
+  readonly writes: readonly Write[]
+  /** The member's requests to answer next. Only its latest request of each type is kept. */
+  waiting: readonly ReplicaRequest[]
+}
 
 /** The state and services that all parts of one replica share. */
 export class ReplicaCore {
@@ -26,11 +42,8 @@ export class ReplicaCore {
   /** The name of the local member. It is empty until the replica starts. */
   name = ''
   at: Instant = { now: 0, wallMs: 0 }
-  /**
-   * The members to which one of our answers is in flight. Each has a list of the requests to answer
-   * next. The list keeps only the member's latest request of each type.
-   */
-  readonly answering = new Map<string, ReplicaRequest[]>()
+  /** Our answers that are in flight, by member. */
+  readonly answering = new Map<string, PendingAnswer>()
 
   constructor(
     settings: KvSettings,
@@ -50,6 +63,21 @@ export class ReplicaCore {
 
   get time(): number {
     return this.clock.time(this.at)
+  }
+
+  /** Whether bulk data is moving between us and the member. */
+  isMoving(member: string): boolean {
+    return (this.effects.stalledMs?.(member) ?? STALL_MS) < STALL_MS
+  }
+
+  /** Whether a slow line may explain why the member has not answered since that time. */
+  mayBeUnderWay(member: string, since: number): boolean {
+    return this.at.now - since < LONGEST_EXCUSE_MS && this.isMoving(member)
+  }
+
+  /** The writes that one of our answers is carrying to the member, unless the link has stalled. */
+  writesUnderWay(member: string): readonly Write[] {
+    return this.isMoving(member) ? (this.answering.get(member)?.writes ?? []) : []
   }
 
   newOrigin(): Origin {

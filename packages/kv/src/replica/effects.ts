@@ -19,6 +19,11 @@ export interface ReplicaEffects {
    * token's kind.
    */
   send(member: string, bytes: Uint8Array, token?: SendToken): void
+  /**
+   * How long ago bulk data last moved on the link to a member, in either direction. A driver whose
+   * network has no bandwidth leaves this out.
+   */
+  stalledMs?(member: string): number
   /** Calls `Replica.timerFired(at, timer)` after the delay. Timers cannot be cancelled. */
   setTimer(timer: ReplicaTimer, delayMs: number): void
   /**

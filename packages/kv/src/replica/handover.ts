@@ -1,16 +1,20 @@
 import { kvLimits } from '../limits.ts'
 import type { MessageOf } from '../wire/message.ts'
-import type { ReplicaCore } from './core.ts'
+import { type ReplicaCore, STALL_MS } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
 /**
- * A handover fails after this time without progress. Large values extend the timeout, because they
- * take a while to cross a slow link.
+ * A peer answers nothing until it has stored what it has received, and the link cannot see that
+ * progress. So a handover with a large value waits this long for an answer, instead of `STALL_MS`.
  */
-const STALL_MS = 5_000
-const SLOWEST_BYTES_PER_MS = 1_000
+const STORING_MS = 22_000
+/**
+ * A peer that has answered this many polls without taking a write, for example because it is full,
+ * is not held up by the line or by its disk.
+ */
+const IDLE_POLLS = 3
 /**
  * A peer may stop answering although it has all our entries. After this time without progress, we
  * look at the checksum in its last status message. If that equals ours, the handover is complete.
@@ -33,7 +37,8 @@ export class ReplicaHandover {
   private leaves: number[]
   /** The announced writes that the peer has not confirmed, by digest. */
   private readonly window = new Map<number, Write>()
-  private largestBytes = 0
+  private patienceMs = STALL_MS
+  private idlePolls = 0
   private progressAt: number
   private nextPollAt = 0
 
@@ -50,11 +55,11 @@ export class ReplicaHandover {
 
   round(): void {
     const { at, settings, state } = this.core
+    if (this.core.writesUnderWay(this.peer.name).length > 0) this.progressed()
     const idleMs = at.now - this.progressAt
     if (idleMs > SILENCE_MS && this.peer.sum === state.entries.total) this.end(true)
-    else if (idleMs > STALL_MS + this.largestBytes / SLOWEST_BYTES_PER_MS) {
-      this.end(false)
-    } else if (at.now >= this.nextPollAt) {
+    else if (this.hasStalled(idleMs)) this.end(false)
+    else if (at.now >= this.nextPollAt) {
       this.nextPollAt = at.now + settings.answerMs
       const sums = state.entries.groupSums()
       this.core.send(this.peer.name, {
@@ -71,7 +76,8 @@ export class ReplicaHandover {
     this.peer.sum = undefined
     const differing = this.core.state.entries.differingLeaves(groups)
     const leaves = this.leaves.filter((leaf) => differing.has(leaf))
-    if (leaves.length < this.leaves.length) this.progressAt = this.core.at.now
+    if (leaves.length < this.leaves.length) this.progressed()
+    else this.idlePolls++
     this.leaves = leaves
     this.nextPollAt = 0
     this.announce()
@@ -81,13 +87,23 @@ export class ReplicaHandover {
     const before = this.window.size
     for (const digest of digests) this.window.delete(digest)
     if (this.window.size === before) return
-    this.progressAt = this.core.at.now
+    this.progressed()
     if (this.window.size === 0) this.announce()
   }
 
   end(isComplete: boolean): void {
     this.onEnd()
     this.core.effects.emit({ type: 'handover', member: this.peer.name, isComplete })
+  }
+
+  private progressed(): void {
+    this.progressAt = this.core.at.now
+    this.idlePolls = 0
+  }
+
+  private hasStalled(idleMs: number): boolean {
+    if (this.idlePolls >= IDLE_POLLS) return idleMs > STALL_MS
+    return idleMs > this.patienceMs && !this.core.mayBeUnderWay(this.peer.name, this.progressAt)
   }
 
   private announce(): void {
@@ -99,7 +115,7 @@ export class ReplicaHandover {
       this.end(true)
       return
     }
-    this.core.send(this.peer.name, announcementOf(window.values()))
+    announce(this.core, this.peer.name, [...window.values()])
   }
 
   private fillWindow(): void {
@@ -110,7 +126,7 @@ export class ReplicaHandover {
       if (leaf === undefined) return
       for (const write of this.core.state.entries.writesIn(leaf)) {
         if (isNeeded(this.core, write)) this.window.set(write.digest, write)
-        this.largestBytes = Math.max(this.largestBytes, write.valueBytes)
+        if (write.valueBytes > kvLimits.messageBytes) this.patienceMs = STORING_MS
       }
     }
   }
@@ -126,7 +142,12 @@ export function isNeeded({ state, time }: ReplicaCore, { key }: Write): boolean 
   return held !== undefined && (held.hasValue || !state.isForgotten(held, time))
 }
 
-export function announcementOf(given: Iterable<Write>): MessageOf<'push'> {
-  const writes = Array.from(given, (write) => write.withoutValue())
-  return { type: 'push', toConfirm: [...writes.keys()], writes }
+/**
+ * Asks a member to confirm these writes, or to fetch them. Writes that are under way are left out,
+ * because their announcements would compete with them for a slow line.
+ */
+export function announce(core: ReplicaCore, member: string, given: readonly Write[]): void {
+  const underWay = new Set(core.writesUnderWay(member))
+  const writes = given.filter((write) => !underWay.has(write)).map((write) => write.withoutValue())
+  if (writes.length > 0) core.send(member, { type: 'push', toConfirm: [...writes.keys()], writes })
 }

@@ -8,6 +8,8 @@ import type { Write } from './write.ts'
 interface Fetch {
   readonly digest: number
   readonly pauseMs: number
+  /** When `member` was first asked for the value, or last sent another requested value. */
+  since: number
   /**
    * Until this time, we ignore further announcements of the same value. The exception is a value
    * that did not fit, once the store has room again. `fetchRest` ignores this time.
@@ -48,8 +50,13 @@ export class IncomingWrites {
     return this.batches.isOverloaded
   }
 
+  /** Whether values that we have requested from this peer seem to be arriving. */
+  isFetchingFrom({ name }: ReplicaPeer): boolean {
+    return [...this.fetches.values()].some((each) => each.member === name && this.isUnderWay(each))
+  }
+
   pushed(peer: ReplicaPeer, { writes, toConfirm }: MessageOf<'push'>): void {
-    this.receive(peer, writes)
+    this.receive(peer, writes, toConfirm.length > 0)
     const { state, time } = this.core
     const { entries } = state
     if (writes.some((write) => write.isHeld && state.mayBeDeleted(write, time))) this.oldPushes++
@@ -66,8 +73,13 @@ export class IncomingWrites {
   /**
    * Applies a peer's writes. `taken` is the number of writes that we accepted. `isWhole` is true if
    * all the others were known or outdated.
+   * @param isAwaited whether the peer waits until we have these writes, as it does before it leaves
    */
-  receive(peer: ReplicaPeer, writes: readonly Write[]): { taken: number; isWhole: boolean } {
+  receive(
+    peer: ReplicaPeer,
+    writes: readonly Write[],
+    isAwaited = false,
+  ): { taken: number; isWhole: boolean } {
     const { core } = this
     const { counters, state, time } = core
     let taken = 0
@@ -96,7 +108,7 @@ export class IncomingWrites {
       if (outcome === 'deleted') deleted.push(write.withoutValue())
       if (outcome !== 'taken' && outcome !== 'known' && outcome !== 'deleted') isWhole = false
     }
-    if (toFetch.length > 0) this.fetch(peer, toFetch)
+    if (toFetch.length > 0) this.fetch(peer, toFetch, isAwaited)
     if (isFetched) this.fetchRest(peer)
     if (peer.isOlderRelease) for (const write of deleted) state.expireAgain(write, time)
     if (deleted.length > 0) core.send(peer.name, { type: 'deleted', writes: deleted })
@@ -112,7 +124,7 @@ export class IncomingWrites {
     )
   }
 
-  private fetch(peer: ReplicaPeer, writes: readonly Write[]): void {
+  private fetch(peer: ReplicaPeer, writes: readonly Write[], isAwaited: boolean): void {
     const { now } = this.core.at
     const keys: string[] = []
     for (const write of writes) {
@@ -122,13 +134,23 @@ export class IncomingWrites {
       const before = this.fetches.get(key)
       const isSame = before?.digest === digest && (!before.lackedRoom || this.core.state.isFull)
       if (isSame && before.until > now) continue
+      // The member that we have asked ignores a repetition, but another would send a second copy.
+      const isRepeated = isSame && before.member === peer.name
+      if (isSame && !isRepeated && !isAwaited && this.isUnderWay(before)) continue
+      const since = isRepeated ? before.since : now
       const pauseMs = isSame ? before.pauseMs * 2 : this.core.settings.answerMs
       if (before === undefined && this.fetches.size >= kvLimits.fetches) this.forgetFetches()
       if (this.fetches.size >= kvLimits.fetches) break
-      this.fetches.set(key, { digest, until: now + pauseMs, pauseMs, member: peer.name })
+      this.fetches.set(key, { digest, since, until: now + pauseMs, pauseMs, member: peer.name })
       keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
+  }
+
+  private isUnderWay({ member, since }: Fetch): boolean {
+    const { core } = this
+    if (member === undefined || core.peers.get(member) === undefined) return false
+    return core.mayBeUnderWay(member, since)
   }
 
   private noteFetched(writes: readonly Write[]): boolean {
@@ -150,6 +172,7 @@ export class IncomingWrites {
     const keys: string[] = []
     for (const [key, fetch] of this.fetches) {
       if (fetch.member !== peer.name) continue
+      fetch.since = this.core.at.now
       fetch.until = this.core.at.now + fetch.pauseMs
       keys.push(key)
     }

@@ -8,7 +8,7 @@ import type { CopyProgress } from './copy-machine.ts'
 import type { CopySources } from './copy-sources.ts'
 import { type Counters, ReplicaCore, ROUND_MS, randomId } from './core.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, ReplicaTimer, SendToken } from './effects.ts'
-import { announcementOf, isNeeded, ReplicaHandover } from './handover.ts'
+import { announce, isNeeded, ReplicaHandover } from './handover.ts'
 import { IncomingWrites } from './inbox.ts'
 import { LongAbsence } from './long-absence.ts'
 import type { ReplicaMeta } from './meta.ts'
@@ -171,7 +171,7 @@ export class Replica {
   announce(at: Instant, member: string, given: Iterable<Write>): boolean {
     this.enter(at)
     const writes = [...given].filter((write) => isNeeded(this.core, write))
-    if (writes.length > 0) this.core.send(member, announcementOf(writes))
+    announce(this.core, member, writes)
     return writes.length > 0
   }
 

@@ -3,7 +3,7 @@ import { type KvMessage, type MessageOf, type Responder, WANTS_EVIDENCE } from '
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
 import type { Batches } from './batches.ts'
 import type { WriteConfirmations } from './confirmations.ts'
-import type { ReplicaCore, ReplicaRequest } from './core.ts'
+import type { PendingAnswer, ReplicaCore, ReplicaRequest } from './core.ts'
 import { LEAVES_OF_GROUP } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
@@ -28,18 +28,20 @@ export class ReplicaResponder {
 
   answer(peer: ReplicaPeer, message: ReplicaRequest): void {
     const { answering } = this.core
-    const waiting = answering.get(peer.name)
-    if (waiting !== undefined) {
-      answering.set(peer.name, [...waiting.filter(({ type }) => type !== message.type), message])
+    const pending = answering.get(peer.name)
+    if (pending !== undefined) {
+      pending.waiting = [...pending.waiting.filter(({ type }) => type !== message.type), message]
       return
     }
     if (answering.size >= kvLimits.answers) {
       this.core.refuse('overload', peer.name)
       return
     }
-    answering.set(peer.name, [])
+    const answer = this.answerTo(message)
+    const writes = 'writes' in answer ? answer.writes : []
+    answering.set(peer.name, { request: message, writes, waiting: [] })
     const token = { kind: 'answer' as const, member: peer.name }
-    this.batches.send(peer.name, this.answerTo(message), token)
+    this.batches.send(peer.name, answer, token)
   }
 
   /**
@@ -48,10 +50,27 @@ export class ReplicaResponder {
    */
   finished(member: string): void {
     const { answering, peers } = this.core
-    const waiting = answering.get(member) ?? []
+    const pending = answering.get(member)
     const peer = peers.get(member)
     answering.delete(member)
-    if (peer !== undefined) for (const next of waiting) this.answer(peer, next)
+    if (peer === undefined || pending === undefined) return
+    // A peer repeats its request while our answer crosses a slow line. If the link has stalled
+    // instead, the answer was probably lost, and the repetition needs a new one.
+    const requests = this.core.isMoving(member) ? this.unanswered(pending) : pending.waiting
+    for (const next of requests) this.answer(peer, next)
+  }
+
+  /** Returns the waiting requests, without what the finished answer has already covered. */
+  private unanswered({ request, writes, waiting }: PendingAnswer): ReplicaRequest[] {
+    const { entries } = this.core.state
+    return waiting.flatMap((next): ReplicaRequest[] => {
+      if (next.type !== 'fetch') {
+        return request.type === next.type && request.request === next.request ? [] : [next]
+      }
+      const sent = new Set<Write | undefined>(writes)
+      const keys = next.keys.filter((key) => !sent.has(entries.get(key)))
+      return keys.length > 0 ? [{ type: 'fetch', keys }] : []
+    })
   }
 
   private answerTo(message: ReplicaRequest): KvMessage {

@@ -114,9 +114,10 @@ export class EmbeddedStore {
     name: string,
     send: Send,
     sendOneWay: SendOneWay,
+    stalledMs?: (member: string) => number,
   ): Pick<ReplicaDriver, 'present' | 'absent' | 'heard'> {
     this.sendOneWay = sendOneWay
-    this.driver.start(name, send)
+    this.driver.start(name, send, stalledMs)
     return this.driver
   }
 

@@ -86,7 +86,8 @@ export class Requester {
     if (isGone) this.endsAt = Number.POSITIVE_INFINITY
     let next = this.endsAt
     if (this.inFlight.size === 0) return next
-    const expired = this.inFlight.select(({ deadline }) => {
+    const expired = this.inFlight.select((pending) => {
+      const deadline = this.deadlineOf(pending)
       if (isGone || deadline <= now) return true
       next = Math.min(next, deadline)
       return false
@@ -123,6 +124,13 @@ export class Requester {
    */
   lost(): void {
     for (const pending of this.inFlight.select()) this.end(pending, { outcome: 'unsent' })
+  }
+
+  private deadlineOf({ body, deadline, large }: PendingRequest): number {
+    if (body.isTransfer !== true) return deadline
+    // Giving up on a large frame wastes the parts that have crossed, so wait as long as the link.
+    const patienceMs = Math.max(body.timeoutMs, large === undefined ? 0 : this.limits.silenceMs)
+    return Math.max(deadline, this.peer.movedAt + patienceMs)
   }
 
   private end({ id }: PendingRequest, result: RequestResult): void {

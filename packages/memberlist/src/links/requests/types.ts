@@ -32,6 +32,11 @@ export interface OutgoingRequest extends RequestHead, OutgoingContent {
   /** The factor by which this request may exceed the limits on requests in flight. Default: 1. */
   readonly headroom?: number
   /**
+   * If true, `timeoutMs` counts from when data last moved on the link, so that a slow line does not
+   * fail the request. Other traffic counts too, so the handler must be one that always responds.
+   */
+  readonly isTransfer?: boolean | undefined
+  /**
    * Receives the result. It is called exactly once, unless the request is cancelled, or is refused
    * before it is queued.
    */
