@@ -106,7 +106,11 @@ export class Maps implements Feature {
     replicate(node, this.store)
     this.sharedWrites.attach(this.store.barrier)
     node.use(InitialCopy).attach(() => (this.store?.stats().full === false ? this.store.peers : []))
-    node.use(Joining).waitForCopy(() => (this.isSynced() ? undefined : this.stats().bytes))
+    node.use(Joining).waitForCopy(
+      () => (this.isSynced() ? undefined : this.stats().bytes),
+      () =>
+        this.store?.peers.flatMap(({ name, isCaughtUpWith }) => (isCaughtUpWith ? [] : name)) ?? [],
+    )
   }
 
   /**

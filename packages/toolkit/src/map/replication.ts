@@ -18,13 +18,21 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   const send = (member: string, data: Uint8Array): Promise<unknown> => {
     const returning = provisional.whileAbsent(member)
     if (returning !== undefined) return returning.then(() => send(member, data))
-    // Extend the timeout for large values, assuming one megabyte per second.
-    const timeoutMs = 5_000 + Math.ceil(data.length / 1_000)
-    const request = { handler: MAP_HANDLER, key: undefined, timeoutMs, form: BYTES, data }
+    const request = {
+      handler: MAP_HANDLER,
+      key: undefined,
+      timeoutMs: 5_000,
+      isTransfer: true,
+      form: BYTES,
+      data,
+    }
     return new Promise((resolve) => requests.requestBytes(member, request, resolve))
   }
-  const replica = store.connect(self.name, send, (member, data) =>
-    requests.send(member, MAP_HANDLER, data),
+  const replica = store.connect(
+    self.name,
+    send,
+    (member, data) => requests.send(member, MAP_HANDLER, data),
+    (member) => requests.stalledMs(member),
   )
   // Flush map writes before other messages, so that a write arrives before any message that refers
   // to it.

@@ -195,7 +195,7 @@ export class SharedWrites {
     const isResponsive = (): boolean => node.canReach(name) && !node.membership.isStuck(name)
     if (silent.has(name) && !isResponsive()) return false
     const answer = node.requests
-      .request(name, FETCH, undefined, { timeoutMs: FETCH_TIMEOUT_MS })
+      .transfer(name, FETCH, undefined, FETCH_TIMEOUT_MS)
       .catch(() => false)
     let result: unknown
     do result = await within(node.clock, TIMEOUT_MS, answer)

@@ -176,7 +176,9 @@ export class OnDemand {
       instanceId,
       publish,
       fetch: async (member, after): Promise<Listing | undefined> => {
-        const page = await node.requests.request(member, READ, [name, after]).catch(() => undefined)
+        const page = await node.requests
+          .transfer(member, READ, [name, after])
+          .catch(() => undefined)
         return isChange(page) ? page : undefined
       },
       // A peer's restart needs no handling here. `node.state` detects it, and the new process
@@ -207,7 +209,7 @@ export class OnDemand {
   ): Promise<void> {
     const { requests, clock } = this.node
     if (room.behind.has(reader)) return
-    const isDelivered = await requests.request(reader, CHANGED, [name, change]).then(
+    const isDelivered = await requests.transfer(reader, CHANGED, [name, change]).then(
       () => true,
       () => false,
     )

@@ -87,8 +87,8 @@ async function move(node: ClusterNode, log: StreamLog): Promise<void> {
     const offer: Offer = { key, generation, keepMs, memoryBytes }
     const context =
       log.bytes <= streamLimits.smallStreamBytes
-        ? node.requests.request(member, ADOPT, transfer)
-        : node.requests.request(member, COPY, offer, { timeoutMs: COPY_MS })
+        ? node.requests.transfer(member, ADOPT, transfer)
+        : node.requests.transfer(member, COPY, offer, COPY_MS)
     if ((await context.catch(() => false)) === true) log.isHandedOver = true
   }
 }
@@ -105,7 +105,7 @@ export async function pullAll(
 ): Promise<{ chunks: Chunk[]; end: End } | undefined> {
   const chunks: Chunk[] = []
   for (let bytes = 0; bytes <= memoryBytes && context.isGone !== true; ) {
-    const page = await node.requests.request(context.from, PULL, {
+    const page = await node.requests.transfer(context.from, PULL, {
       key,
       generation,
       from: chunks.length,

@@ -41,7 +41,7 @@ export class Pulls {
     if (known !== undefined) return known
     const sized: Pull = { ...pull, maxBytes: this.bytesOf(member, pull) }
     const pulling = node.requests
-      .request(member, PULL, sized, { timeoutMs: PULL_MS })
+      .transfer(member, PULL, sized, PULL_MS)
       .finally(() => inFlight.delete(id))
     inFlight.set(id, pulling)
     return pulling

@@ -85,7 +85,10 @@ export class ClaimHandover implements Feature {
   start(): void {
     const { joining, driver, older } = this
     const isSynced = (): boolean => this.isSynced() && older.isSynced()
-    joining.waitForCopy(() => (isSynced() ? undefined : driver.machine.log.size))
+    joining.waitForCopy(
+      () => (isSynced() ? undefined : driver.machine.log.size),
+      () => driver.machine.epochs.current?.acceptors.slice(0, 1).map(nameOf) ?? [],
+    )
   }
 
   /**
@@ -173,8 +176,11 @@ export class ClaimHandover implements Feature {
       driver.run(({ replication }) => replication.offer(taker))
       return false
     }
+    // On a slow line, one page of claims can take longer than our patience.
+    const movedAt = (): number =>
+      this.isSafe ? since : driver.now() - node.requests.stalledMs(...this.successors.map(nameOf))
     const progressAt = (): number =>
-      Math.max(since, machine.replication.progressAt, older.progressAt)
+      Math.max(since, machine.replication.progressAt, older.progressAt, movedAt())
     const stallsAt = (): number => (this.isAlone ? since : progressAt() + this.timeoutMs(since))
     const hasFinished = await node.leaving.until(isDone, deadline, stallsAt)
     if (!hasFinished && !this.isSafe) node.leaving.warn(WARNING)

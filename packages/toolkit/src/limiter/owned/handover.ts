@@ -13,7 +13,7 @@ import { decode, encode, keyCodec } from './wire.ts'
  */
 const FETCH_PART = 0.6
 const STORE_MS = 2_000
-/** A leaving process gives up its handover if no new owner has accepted an entry for this long. */
+/** A leaving process gives up its handover if no entry has moved to a new owner for this long. */
 const STALLED_MS = 4_000
 
 /**
@@ -43,6 +43,8 @@ export class CountHandover<Copy extends Keyed> {
    * the last handover pass or could not be sent.
    */
   private pending = new Set<string>()
+  /** The owners to which a batch of entries is on its way. */
+  private readonly receivers = new Set<string>()
   private isRunning = false
   private progressAt = 0
 
@@ -170,7 +172,10 @@ export class CountHandover<Copy extends Keyed> {
     const isFinished = (): boolean => table.size === 0 || this.isDone || !this.hasSuccessor
     this.progressAt = clock.now()
     if (!isFinished()) void this.run()
-    if (await leaving.until(isFinished, deadline, () => this.progressAt + STALLED_MS)) return
+    const stallsAt = (): number =>
+      Math.max(this.progressAt, clock.now() - this.node.requests.stalledMs(...this.receivers)) +
+      STALLED_MS
+    if (await leaving.until(isFinished, deadline, stallsAt)) return
     if (table.entries.size === 0) return
     leaving.warn(
       `The rate limit counts of ${table.entries.size} keys could not be handed over, and start again from zero.`,
@@ -260,6 +265,9 @@ export class CountHandover<Copy extends Keyed> {
     if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
     if (peers.remembers(owner)) this.remember(copies, peers.instanceOf(owner))
     const data = encode(this.kind.copies, copies)
-    return (await peers.request(owner, peers.handlers.store, data, STORE_MS)) !== undefined
+    this.receivers.add(owner)
+    const isStored = await peers.transfer(owner, peers.handlers.store, data, STORE_MS)
+    this.receivers.delete(owner)
+    return isStored
   }
 }

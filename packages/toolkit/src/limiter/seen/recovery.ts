@@ -218,8 +218,7 @@ export class CountRecovery {
     const { peers } = this
     const owner = peers.instanceOf(member)
     const data = encode(this.seen.codec, all)
-    const answer = await peers.request(member, peers.handlers.restore, data, RESTORE_MS)
-    if (answer === undefined) return false
+    if (!(await peers.transfer(member, peers.handlers.restore, data, RESTORE_MS))) return false
     for (const { key } of all) this.seen.markKnownTo(key, owner)
     return true
   }

@@ -33,6 +33,12 @@ const LONGEST_EXTENSION_MS = 300_000
  */
 const LONGEST_HOLD_MS = 8_000
 
+interface Copy {
+  readonly measure: () => number | undefined
+  readonly sources: () => readonly string[]
+  size: number
+}
+
 /**
  * Decides when a starting process has joined. A process that knows no peers cannot conclude that
  * there are none. It must either meet its peers and receive their state, or have evidence that it
@@ -66,7 +72,7 @@ export class Joining implements Feature {
   search: Search | undefined
   private readonly node: ClusterNode
   private readonly createdAt: number
-  private readonly copies: { readonly measure: () => number | undefined; size: number }[] = []
+  private readonly copies: Copy[] = []
   private progressAt = Number.NEGATIVE_INFINITY
   /** The remaining part of `bootstrapTimeoutMs`. */
   private leftMs = 0
@@ -136,9 +142,10 @@ export class Joining implements Feature {
    * that state, because a deploy stops the old processes as soon as this one reports that it is
    * ready.
    * @param measure returns the size copied so far, or undefined once the copy is complete
+   * @param sources returns the members from which data is still expected
    */
-  waitForCopy(measure: () => number | undefined): void {
-    this.copies.push({ measure, size: 0 })
+  waitForCopy(measure: Copy['measure'], sources: Copy['sources']): void {
+    this.copies.push({ measure, sources, size: 0 })
   }
 
   /**
@@ -279,7 +286,12 @@ export class Joining implements Feature {
       if (size > copy.size) this.progressAt = now
       copy.size = Math.max(size, copy.size)
     }
-    return now < this.progressAt + STALLED_MS
+    if (now < this.progressAt + STALLED_MS) return true
+    // On a slow line, a single message can take longer than `STALLED_MS`.
+    const awaited = this.copies.flatMap(({ measure, sources }) =>
+      measure() === undefined ? [] : sources(),
+    )
+    return this.node.requests.stalledMs(...awaited, ...this.node.view.unknown) < STALLED_MS
   }
 
   private isComplete(): boolean {

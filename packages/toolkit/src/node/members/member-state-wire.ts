@@ -45,7 +45,7 @@ export function connectMemberState(node: Parts, synced: (member: string) => void
     countMalformed: () => node.countMalformed(),
     publish: (change) => void pubsub.publish(NAME, change, false),
     fetch: (member, after) =>
-      requests.request(member, NAME, after).then(checked, (error: unknown) => {
+      requests.transfer(member, NAME, after).then(checked, (error: unknown) => {
         const isForeign = error instanceof HearsayError && error.code === 'ERR_NO_HANDLER'
         return isForeign ? NO_STATE : undefined
       }),

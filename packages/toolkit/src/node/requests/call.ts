@@ -65,6 +65,7 @@ export class Call implements OutgoingRequest {
   readonly data: OutgoingContent['data']
   timeoutMs: number
   headroom = 1
+  isTransfer = false
   /** Called once, before the promise settles. */
   ended: (() => void) | undefined
   private readonly host: CallHost

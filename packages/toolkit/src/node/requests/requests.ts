@@ -38,7 +38,7 @@ export interface RequestHost extends WaitParts {
   readonly keepAlive: Pick<KeepAlive, 'began' | 'finished'>
   self(): string
   /** Undefined until the links are open. */
-  links(): Pick<LinkNode, 'request' | 'send' | 'respond'> | undefined
+  links(): Pick<LinkNode, 'request' | 'send' | 'respond' | 'stalledMs'> | undefined
   owns(key: string, handler: string): boolean
   countMalformed(): void
   /** Sends pending presence changes, which must arrive before the next request or response. */
@@ -155,13 +155,29 @@ export class Requests {
     to: string | Route,
     handler: string,
     value: unknown,
-    options?: AskOptions,
+    options?: AskOptions & Pick<OutgoingRequest, 'isTransfer'>,
   ): Promise<unknown> {
     try {
-      return new Call(this, to, handler, encodeContent(value), options).start(OWN_HEADROOM)
+      const call = new Call(this, to, handler, encodeContent(value), options)
+      call.isTransfer = options?.isTransfer === true
+      return call.start(OWN_HEADROOM)
     } catch (error) {
       return Promise.reject(unsent(error as Error))
     }
+  }
+
+  /**
+   * Like `request`, for a request or a response that may be large. It times out only after no data
+   * has moved on the link for `timeoutMs`.
+   */
+  transfer(member: string, handler: string, value: unknown, timeoutMs?: number): Promise<unknown> {
+    return this.request(member, handler, value, { timeoutMs, isTransfer: true })
+  }
+
+  /** How long ago bulk data last moved to or from any of these members. Infinity if it never has. */
+  stalledMs(...members: readonly string[]): number {
+    const links = this.host.links()
+    return Math.min(...members.map((name) => links?.stalledMs(name) ?? Number.POSITIVE_INFINITY))
   }
 
   /**
@@ -208,11 +224,21 @@ export class Requests {
   /** Sends a request that is already encoded. Returns the same cancel function as `dispatch`. */
   requestBytes(
     member: string,
-    { handler, key, timeoutMs, headers, form, data }: Omit<OutgoingRequest, 'settle'>,
+    { handler, key, timeoutMs, isTransfer, headers, form, data }: Omit<OutgoingRequest, 'settle'>,
     settle: (result: RequestResult) => void,
   ): () => boolean {
     const headroom = OWN_HEADROOM
-    return this.dispatch(member, { handler, key, timeoutMs, headers, headroom, form, data, settle })
+    return this.dispatch(member, {
+      handler,
+      key,
+      timeoutMs,
+      isTransfer,
+      headers,
+      headroom,
+      form,
+      data,
+      settle,
+    })
   }
 
   /**
