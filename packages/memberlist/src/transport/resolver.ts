@@ -1,7 +1,9 @@
 import { lookup as dnsLookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
+import { systemClock } from '../clock.ts'
 import { follow } from '../signals.ts'
+import { LookupQueue } from './lookup-queue.ts'
 
 /** Turns names into addresses. Nothing is cached: every call asks again. */
 export interface Resolver {
@@ -37,6 +39,9 @@ export interface SystemResolverOptions {
   readonly lookup?: (name: string) => Promise<readonly string[]>
 }
 
+/** All members on this thread share one queue, because they share libuv's threads. */
+const systemLookups = new LookupQueue(systemClock, lookupAll)
+
 /**
  * Creates the default resolver. As in Go, a name with a dot is first looked up at the name servers,
  * which return all of its A and AAAA records (over TCP if they do not fit into a packet). If that
@@ -48,10 +53,10 @@ export interface SystemResolverOptions {
  * takes seconds to give up on it.
  */
 export function systemResolver(options: SystemResolverOptions = {}): Resolver {
-  const { lookup = lookupAll, patienceMs = 500 } = options
+  const { lookup, patienceMs = 500 } = options
   return {
     addresses: async (name, signal) => {
-      if (!name.includes('.')) return lookup(name)
+      if (!name.includes('.')) return lookup?.(name) ?? systemLookups.lookupSoon(name, signal)
       const over = new AbortController()
       const either = over.signal
       const unfollow = follow(over, [signal])
@@ -59,8 +64,9 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
         const direct = askNameServers(name, options, either)
         const early = await Promise.race([direct, wait(patienceMs, undefined, { signal: either })])
         if (early !== undefined && early.length > 0) return early
-        const system = lookup(name)
-        if (early !== undefined) return await system
+        if (early !== undefined)
+          return await (lookup?.(name) ?? systemLookups.lookupSoon(name, either))
+        const system = lookup?.(name) ?? systemLookups.lookup(name, either)
         return await Promise.any([direct, system].map(known)).catch(() => system)
       } finally {
         unfollow()
