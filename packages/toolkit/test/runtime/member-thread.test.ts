@@ -6,6 +6,8 @@ import { onWorker } from '../../src/runtime/member/member-thread.ts'
 
 const workers = []
 class SilentWorker extends EventEmitter {
+  threadId = -1
+  terminate = () => new Promise(() => undefined)
   unref() {
     workers.push(this)
   }
@@ -43,4 +45,20 @@ it('a gossip worker thread that sends nothing for 30 s is reported as failed, an
   const heard = start()
   vi.advanceTimersByTime(60_000)
   expect(heard).toEqual(['not-opened'])
+})
+
+it('a gossip worker thread that ends without an error is reported as failed', () => {
+  const heard = start()
+  workers.at(-1).emit('message', { type: 'opened' })
+  workers.at(-1).emit('exit', 0)
+  expect(heard).toEqual(['opened', 'not-opened'])
+})
+
+it('stopping the gossip worker thread resolves although the thread hangs, and reports no failure', {
+  tags: 'slow',
+}, async () => {
+  const heard = []
+  await onWorker(({ type }) => heard.push(type)).stop()
+  workers.at(-1).emit('exit', 1)
+  expect(heard).toEqual([])
 })

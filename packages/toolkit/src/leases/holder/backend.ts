@@ -210,7 +210,8 @@ export class Backend implements Feature {
    * Undefined if it may.
    */
   get obstacle(): string | undefined {
-    const { view, self, minimum } = this.node
+    const { view, self, minimum, membership } = this.node
+    if (membership.failure !== undefined && this.involvesPeers) return membership.failure
     const hasJoined = view.statusOf(self.name)?.rank !== undefined
     const { isUnsure, hasResolved } = this.joining
     // A process normally has to finish joining before it can win a claim or lease. If every process

@@ -140,7 +140,8 @@ export class PeerStore implements LeaseStore {
             machine.claims.claim(request, done),
           )
         : 'full'
-      if (outcome === 'won') throwIfObstacle(this.gate?.obstacleToClaims)
+      if (outcome === 'won')
+        throwIfObstacle(this.node.membership.failure ?? this.gate?.obstacleToClaims)
       if (outcome !== 'full') return outcome === 'won'
       throw new ClaimsFullError(
         'The acceptors have no room for more claims; use a shorter `ttlMs`.',
@@ -187,6 +188,8 @@ export class PeerStore implements LeaseStore {
   }
 
   async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    // Without gossip, new processes cannot find this one, and would grant its leases again.
+    if (this.node.membership.failure !== undefined) return leases.map(() => false)
     const since = this.driver.holderNow()
     const tickets = leases.flatMap((lease) => this.ticketOf(lease, since) ?? [])
     if (tickets.length > 0) {
@@ -275,7 +278,7 @@ export class PeerStore implements LeaseStore {
       // coordinator. So before using the grant, check again whether this process must wait for such
       // leases.
       const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
-      const obstacle = isBack ? this.gate?.obstacle : undefined
+      const obstacle = node.membership.failure ?? (isBack ? this.gate?.obstacle : undefined)
       if (obstacle !== undefined) this.giveUp(ticket)
       throwIfObstacle(obstacle)
       this.granted.set(request.name, { holder: request.holder, ticket })
@@ -345,6 +348,8 @@ export class PeerStore implements LeaseStore {
    * with them
    */
   private checkReachesOthers(): void {
+    const { failure } = this.node.membership
+    if (failure !== undefined) throw new NoQuorumError(failure)
     if (this.isOutnumbered) {
       const names = listNames(this.node.view.unknown)
       throw new NoQuorumError(

@@ -45,6 +45,11 @@ export class Membership {
   /** The gossip port on this machine. It differs from `self.port` if ports are mapped. */
   boundPort = 0
   /**
+   * Says what happened and what to do, once the gossip thread has ended unexpectedly. The member
+   * list is then out of date for good, and other processes cannot find this one.
+   */
+  failure: string | undefined
+  /**
    * Emits when another member has joined or changed, before the application's listeners are called.
    */
   readonly present: Emitter<[member: PlainMember]>
@@ -236,6 +241,13 @@ export class Membership {
    * members that have recently left or failed
    */
   join(addresses: readonly string[] | 'search'): Promise<JoinReport> {
+    const { failure: problem } = this
+    if (problem !== undefined) {
+      const listed = addresses === 'search' ? [] : addresses
+      return Promise.resolve({
+        outcomes: listed.map((address) => ({ address, result: 'failed', problem })),
+      })
+    }
     return new Promise((resolve) => {
       const id = ++this.lastJoinId
       this.joins.set(id, resolve)
@@ -280,7 +292,7 @@ export class Membership {
     const left = new Promise<void>((resolve) => (this.left = resolve))
     this.stopReporting?.()
     this.thread.send({ type: 'leave', bye })
-    await within(this.clock, withinMs, left)
+    if (this.failure === undefined) await within(this.clock, withinMs, left)
     await this.thread.stop()
   }
 
@@ -300,12 +312,7 @@ export class Membership {
         this.opened(message)
         return
       case 'not-opened':
-        if (this.isOpen) {
-          this.logger.warn(
-            `The thread that keeps this process in the cluster failed: ${message.reason}. ` +
-              'The other processes will treat it as crashed. Restart this process.',
-          )
-        }
+        if (this.isOpen) this.threadEnded(message.reason)
         this.opened(message)
         return
       case 'present':
@@ -353,6 +360,14 @@ export class Membership {
         this.left()
         return
     }
+  }
+
+  private threadEnded(reason: string): void {
+    this.failure =
+      `The thread that keeps this process in the cluster failed: ${reason}. The other processes ` +
+      'will treat it as crashed, and it gets claims and leases only from a coordinator. Restart this process.'
+    this.logger.warn(this.failure)
+    this.stopReporting?.()
   }
 
   private onProvisionalFailure(name: string): void {

@@ -1,4 +1,6 @@
 import { Worker, type WorkerOptions } from 'node:worker_threads'
+import { systemClock, within } from '@hearsay/memberlist/internal'
+import { messageOf } from '../../common/errors.ts'
 import type { FromMember, Leave, SharedCounters, ToMember } from './messages.ts'
 import { workerProgram } from './worker-program.ts'
 
@@ -29,6 +31,11 @@ const TICK_MS = 1_000
  * socket.
  */
 const GIVE_UP_MS = 500
+/**
+ * How long we wait for a terminated worker to end. A thread cannot end during a name lookup, which
+ * takes many seconds if the name servers are silent.
+ */
+const TERMINATE_MS = 500
 
 /**
  * The worker's entry code. It runs the program text as a CommonJS module, which may require only
@@ -49,7 +56,10 @@ export function onWorker(receive: (message: FromMember) => void): MemberThread {
   const send = (message: ToMember): void => {
     worker.postMessage(message)
   }
+  let isOver = false
   const failed = (reason: string): void => {
+    if (isOver) return
+    isOver = true
     receive({ type: 'not-opened', reason })
   }
   // Count timer ticks instead of elapsed time. A worker may be unable to start while this thread is
@@ -65,9 +75,8 @@ export function onWorker(receive: (message: FromMember) => void): MemberThread {
     if (message.type === 'notice') noticesRead++
     receive(message)
   })
-  worker.on('error', (error) => {
-    failed(error.message)
-  })
+  worker.on('error', (error) => failed(messageOf(error)))
+  worker.on('exit', (code) => failed(`it ended with code ${code}`))
   worker.unref()
   // Have the worker close its UDP socket before it is terminated. Node.js aborts the process if it
   // terminates a thread that is receiving a packet.
@@ -81,13 +90,15 @@ export function onWorker(receive: (message: FromMember) => void): MemberThread {
     send,
     hasUnreadNotice: () => Atomics.load(notices, 0) > noticesRead,
     leaveNow: (withinMs, message) => {
+      if (worker.threadId < 0) return
       send(message)
       Atomics.wait(hasLeft, 0, 0, withinMs)
       prepareEnd()
     },
     stop: async () => {
+      isOver = true
       prepareEnd()
-      await worker.terminate()
+      await within(systemClock, TERMINATE_MS, worker.terminate())
     },
   }
 }
