@@ -79,6 +79,14 @@ describe('When an agent is not ready, the diagnosis', () => {
 })
 
 describe('a lost TCP link to another member', () => {
+  test('is blamed on this agent if it cannot open a socket', async () => {
+    const { cluster, found } = start({ members: [bob] })
+    cluster.lostLinks.add('bob')
+    cluster.node.localFailure = () => 'This process has no free file descriptor (EMFILE).'
+    vi.advanceTimersByTime(20_000)
+    expect(await found()).toEqual(['✗ local-failure self'])
+  })
+
   test('is diagnosed as "link-unreachable" instead of "store-behind" after ten seconds, until the link recovers', async () => {
     const { cluster, found, setStats } = start({ members: [bob] })
     cluster.lostLinks.add('bob')

@@ -69,6 +69,7 @@ export class FakeCluster implements AgentCluster {
   readonly lostLinks = new Set<string>()
   readonly node: AgentNode = {
     drain: async () => {},
+    localFailure: () => undefined,
     isLost: (name) => this.lostLinks.has(name),
     state: { list: (prefix) => this.entries.filter(({ id }) => id.startsWith(prefix)) },
   }

@@ -92,6 +92,7 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   'degraded tcp-blocked': ['{names} 只应答 UDP，不应答 TCP。', '新成员无法通过它加入集群。'],
   'degraded address-unreachable': ['其他成员连不上 {names} 通告的地址。', '原文：{details}'],
+  'degraded local-failure': ['{names} 因本机资源不足而无法建立连接。', '原文：{details}'],
   'degraded join-failed': ['{names} 没有连上任何一个加入地址。', '原文：{details}'],
   'degraded absent-member': [
     '{names} 还没有回来。',
@@ -219,6 +220,8 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'If this is the first member, start the others. The agent keeps trying to reach them.':
     '如果它是第一个成员，请启动其他成员。它会一直重试。',
   "If the problem persists, read that agent's log.": '如果一直如此，请查看那个 Agent 的日志。',
+  "Compare that process's open files and sockets with its limits, and raise the limits.":
+    '查看该进程打开的文件和套接字是否已达上限，并调高上限。',
   'Check whether the disk is full or read-only.': '磁盘已满，还是只读？',
   'Free some disk space. The member then accepts writes again automatically.':
     '腾出空间后，写入会自动恢复。',

@@ -22,6 +22,23 @@ const innerBridge = /^(?:docker|br-|podman|cni|lxcbr|lxdbr|virbr)/
 
 type Interfaces = ReturnType<typeof networkInterfaces>
 
+let lastListed: Interfaces = {}
+
+/** Lists the network interfaces. While that is impossible, it returns the latest list. */
+function knownInterfaces(): Interfaces {
+  try {
+    lastListed = networkInterfaces()
+  } catch {
+    // Listing needs a free file descriptor, and a sandbox may forbid it altogether.
+  }
+  return lastListed
+}
+
+/** The IP addresses of this machine, as far as they are known. */
+export function ownAddresses(): string[] {
+  return Object.values(knownInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
+}
+
 /**
  * Chooses the address to advertise if the user gave none. This is normally the bound address. If
  * that is a wildcard, we pick one of this machine's addresses. We prefer private to public
@@ -37,7 +54,7 @@ type Interfaces = ReturnType<typeof networkInterfaces>
 export function advertiseHost(
   boundHost: string,
   current?: string,
-  interfaces: Interfaces = networkInterfaces(),
+  interfaces: Interfaces = knownInterfaces(),
 ): string | undefined {
   if (!isWildcardHost(boundHost)) return boundHost
   const ranked = candidates(boundHost, interfaces)
@@ -46,15 +63,7 @@ export function advertiseHost(
 
 /** Returns a test for whether an address belongs to this machine. */
 export function localHosts(): (host: string) => boolean {
-  let own: string[] = []
-  try {
-    own = Object.values(networkInterfaces()).flatMap((each = []) =>
-      each.map(({ address }) => address),
-    )
-  } catch {
-    // A sandbox may forbid listing the interfaces. A member with a fixed address must still run
-    // there.
-  }
+  const own = ownAddresses()
   return (host) => host.startsWith('127.') || own.includes(host)
 }
 
@@ -72,7 +81,7 @@ export async function hostTowards(
   peers: readonly string[],
   boundHost: string,
   current: string,
-  interfaces: Interfaces = networkInterfaces(),
+  interfaces: Interfaces = knownInterfaces(),
   sourceFor: (peer: string) => Promise<string | undefined> = sourceAddress,
 ): Promise<string | undefined> {
   // Skip bridges: containers can reach the machine's other addresses too, but other machines cannot

@@ -1,5 +1,6 @@
 import { MemberlistError } from '../errors.ts'
 import { canonicalHost, endpointText } from './address.ts'
+import { localFailure } from './local-failure.ts'
 import type { Endpoint } from './transport.ts'
 
 /**
@@ -70,10 +71,12 @@ export function timeoutError({ host, port }: Endpoint, timeoutMs: number): Membe
 export function unreachableError({ host, port }: Endpoint, cause: unknown): MemberlistError {
   const where = endpointText(host, port)
   const reason = systemCode(cause)
+  const local = localFailure(reason)
+  const why = local === undefined ? `: ${reason}.` : `. ${local}`
   const message =
     reason === 'ECONNREFUSED'
       ? `Nobody listens on ${where}.`
-      : `${where} cannot be connected to: ${reason}.`
+      : `${where} cannot be connected to${why}`
   return new MemberlistError('ERR_UNREACHABLE', message, { data: { host, port, reason }, cause })
 }
 

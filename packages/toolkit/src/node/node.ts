@@ -232,6 +232,11 @@ export class ClusterNode {
     return this.links?.isLost(name) ?? false
   }
 
+  /** Explains why no link to the member can be opened, if the cause lies on this machine. */
+  localFailure(name: string): string | undefined {
+    return this.links?.localFailure(name)
+  }
+
   /** Explains why no link to the member is possible, if its release is incompatible with ours. */
   incompatibility(name: string): string | undefined {
     return this.links?.incompatibility(name)
@@ -269,7 +274,12 @@ export class ClusterNode {
 
   health(): Health {
     const sources: Feature[] = this.isClosed ? [] : [...this.all, this.memory]
-    const reasons = sources.flatMap((each) => each.reasons?.() ?? [])
+    const { failure } = this.membership
+    // Without gossip, the features would blame other processes and the network for their problems.
+    const reasons =
+      failure === undefined
+        ? sources.flatMap((each) => each.reasons?.() ?? [])
+        : [{ code: 'gossip-ended', message: failure }]
     return healthOf(this.leaving.isAnnounced ? 'leaving' : this.phase, reasons)
   }
 

@@ -178,6 +178,9 @@ export const steps = {
     step('Start it again.'),
     step('If it will not return, dismiss it.', `hearsay forget ${operand(name)}`),
   ],
+  localFailure: (): Step[] => [
+    step("Compare that process's open files and sockets with its limits, and raise the limits."),
+  ],
   readLog: (): Step[] => [step("If the problem persists, read that agent's log.")],
   name: (): Step[] => [
     step('Stop one of the two processes, or restart it with a different --name.'),

@@ -19,7 +19,7 @@ const LOST_LINK_MS = 10_000
  */
 export class BlockedPorts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'members'>
-  private readonly node: Pick<AgentNode, 'isLost'> | undefined
+  private readonly node: Pick<AgentNode, 'isLost' | 'localFailure'> | undefined
   /** Checks whether ports are open. That is all we need to know, so the handshake is a no-op. */
   private readonly portProbe = new PortProbe(() => Promise.resolve(true))
   /**
@@ -60,7 +60,7 @@ export class BlockedPorts implements Disposable {
     for (const [name, result] of await this.portProbe.probe(targets)) {
       const exchange = this.exchanges.get(name)
       if (result === 'answers') this.exchanges.delete(name)
-      else if (exchange !== undefined) exchange.isBlocked = true
+      else if (exchange !== undefined) exchange.isBlocked = result !== 'untested'
     }
   }
 
@@ -79,8 +79,11 @@ export class BlockedPorts implements Disposable {
       return isAnswering && this.isLinkLost(name) && !isVisitor(name)
     })
     this.lostLinks = new Map(lost.map(({ name }) => [name, this.lostLinks.get(name) ?? now]))
-    return lost.flatMap(({ name, host, speaks }) => {
+    return lost.flatMap(({ name, host, speaks }): Problem | [] => {
       const sinceMs = now - (this.lostLinks.get(name) ?? now)
+      const local = this.node?.localFailure(name)
+      if (local !== undefined)
+        return { code: 'local-failure', text: local, sinceMs, isCertain: true }
       if (sinceMs < LOST_LINK_MS) return []
       const text = `No link gets through to ${name} at ${addressText(host, speaks?.links?.port ?? 0)}.`
       return { code: 'link-unreachable', member: name, text, sinceMs, isCertain: true }

@@ -24,7 +24,7 @@ const SAMPLE_MS = 1_000
 interface Parts {
   readonly list: AgentMemberlist
   readonly store: Pick<KeyValueStore, 'stats'>
-  readonly node: Pick<AgentNode, 'isLost'> | undefined
+  readonly node: Pick<AgentNode, 'isLost' | 'localFailure'> | undefined
   readonly data: DataDirectory | undefined
   readonly readiness: Pick<Readiness, 'reasons'>
   readonly forgetFailedMs: number

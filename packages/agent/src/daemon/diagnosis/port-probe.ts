@@ -1,5 +1,6 @@
 import { connect, type Socket } from 'node:net'
 import { MemberlistError } from '@hearsay/memberlist'
+import { localFailure } from '@hearsay/memberlist/internal'
 
 /**
  * The result of connecting to a member's gossip port.
@@ -8,8 +9,9 @@ import { MemberlistError } from '@hearsay/memberlist'
  * - `expired`: the port presents a TLS certificate that has expired.
  * - `silent`: not even the host answers.
  * - `answers`: the port accepts connections, and the `Handshake` has succeeded.
+ * - `untested`: this agent could not open a connection, for example for lack of file descriptors.
  */
-export type Reachability = 'refused' | 'open' | 'expired' | 'silent' | 'answers'
+export type Reachability = 'refused' | 'open' | 'expired' | 'silent' | 'answers' | 'untested'
 
 export interface Target {
   readonly name: string
@@ -139,7 +141,9 @@ export class PortProbe implements Disposable {
         if (this.kept.get(key) === socket) this.forget(key)
       })
       socket.on('error', (error: NodeJS.ErrnoException) => {
-        if (!this.kept.has(key)) found(error.code === 'ECONNREFUSED' ? 'refused' : 'silent')
+        if (this.kept.has(key)) return
+        if (localFailure(error.code) !== undefined) found('untested')
+        else found(error.code === 'ECONNREFUSED' ? 'refused' : 'silent')
       })
     })
     this.trying.set(key, trying)

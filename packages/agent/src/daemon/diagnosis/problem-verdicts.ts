@@ -28,7 +28,7 @@ const aboutOthers: readonly string[] = ['link-unreachable', 'tcp-blocked', 'abse
 
 /** The verdicts that say why a member cannot be reached. */
 const unreachable = [
-  ...['address-unreachable', 'name-conflict', 'wrong-key'],
+  ...['address-unreachable', 'name-conflict', 'wrong-key', 'local-failure'],
   ...['failed', 'hangs', 'cut-off', 'split', 'one-way', 'stuck', 'overloaded'],
 ]
 
@@ -41,13 +41,17 @@ const unreachable = [
 const causes: ReadonlyMap<string, readonly string[]> = new Map([
   ['address-unreachable', ['name-conflict']],
   ['version', []],
+  ['local-failure', []],
   ['join-failed', ['wrong-key', 'name-conflict', 'version']],
   ['link-unreachable', unreachable],
   ['tcp-blocked', unreachable],
   ['links-blocked', [...unreachable, 'link-unreachable']],
   ['exchange-failed', [...unreachable, 'tcp-blocked', 'version']],
   ['cut-off', unreachable],
-  ['store-behind', ['address-unreachable', 'name-conflict', 'link-unreachable', 'stuck']],
+  [
+    'store-behind',
+    ['address-unreachable', 'name-conflict', 'link-unreachable', 'local-failure', 'stuck'],
+  ],
 ])
 
 /** @param known the verdicts that were derived from the rest of the snapshot */
@@ -154,6 +158,8 @@ function wordsOf(
         why,
         steps: steps.advertise(),
       }
+    case 'local-failure':
+      return { text: `${names} cannot open connections.`, why, steps: steps.localFailure() }
     case 'join-failed':
       return {
         text: `${names} ${isOne ? 'has' : 'have'} reached none of the join addresses.`,

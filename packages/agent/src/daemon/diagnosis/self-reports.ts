@@ -1,6 +1,7 @@
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { ageText } from '../../output/age.ts'
 import { namesText } from '../../output/names-text.ts'
+import { lacksDescriptors } from '../logging/descriptors.ts'
 import { steps } from './advice.ts'
 import type { Report } from './report.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
@@ -202,7 +203,11 @@ function stores(snapshot: Snapshot): VerdictJson[] {
           text: `The store of ${name} takes no writes.`,
           why: store.text,
           members: [name],
-          steps: store.isFull ? steps.storeFull() : steps.store(store.path, infoOf(snapshot, name)),
+          steps: store.isFull
+            ? steps.storeFull()
+            : lacksDescriptors(store.text)
+              ? steps.localFailure()
+              : steps.store(store.path, infoOf(snapshot, name)),
         }),
   )
 }

@@ -62,6 +62,10 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
     ...groupByTime(missing.filter(({ reach }) => reach === 'refused')).map((group) =>
       ended(snapshot, group),
     ),
+    ...untested(
+      snapshot,
+      missing.filter(({ reach }) => reach === 'untested'),
+    ),
     ...(isFirst ? [] : overload(snapshot)),
     ...disagreements(snapshot).filter((each) => !isExplained(each)),
     ...selfReports(snapshot),
@@ -138,6 +142,20 @@ function cutOff(snapshot: Snapshot, group: readonly MissingMember[], here: numbe
         : `With two members nobody can tell which of them is cut off: it may be ${snapshot.self}.`),
     steps: steps.cutOff(...firstOf(snapshot, group)),
   })
+}
+
+function untested(snapshot: Snapshot, group: readonly MissingMember[]): VerdictJson[] {
+  if (group.length === 0) return []
+  const names = namesText(group.map(({ name }) => name))
+  const words = {
+    code: 'degraded' as const,
+    subject: 'local-failure',
+    text: `${snapshot.self} cannot open connections.`,
+    why: `It lacks file descriptors, local ports or memory, so it cannot tell why ${names} stopped answering.`,
+    members: [snapshot.self],
+    steps: steps.localFailure(),
+  }
+  return [verdict(snapshot, words, { of: 1 })]
 }
 
 function hangs(snapshot: Snapshot, group: readonly MissingMember[]): VerdictJson {

@@ -2,6 +2,7 @@ import type { KeyValueStore } from '@hearsay/kv'
 import type { MemberlistEvent } from '@hearsay/memberlist'
 import { isVisitor } from 'hearsay/internal'
 import type { ReadinessReason } from '../../contract/schemas.ts'
+import { lacksDescriptors } from '../logging/descriptors.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { isSerf } from '../network/serf.ts'
 import { FirstCopy } from './first-copy.ts'
@@ -19,6 +20,10 @@ export const dataGone =
  * - `knownName`: applies otherwise. Old agents may miss our restart, and then greet only every 5 s.
  */
 const greetingMs = { newName: 1_500, knownName: 6_000 }
+
+const storeWithoutDescriptors =
+  'The key/value store takes no writes, because this process has no free file descriptor. ' +
+  'Raise its limit (`ulimit -n`). Writes resume automatically once descriptors are free.'
 
 const texts = {
   leaving: () => 'This member is leaving its cluster. Start it again to bring it back.',
@@ -123,7 +128,9 @@ export class Readiness {
     else if (this.awaitsGreetings || this.awaitsMembers) add('joining')
     if (this.list.nameTakenBy !== undefined) add('name-conflict')
     if (this.isCutOff && !this.keepsServing) add('cut-off')
-    if (this.store.refusal !== undefined) add('store')
+    if (lacksDescriptors(this.store.refusal?.message ?? '')) {
+      reasons.push({ code: 'store', text: storeWithoutDescriptors })
+    } else if (this.store.refusal !== undefined) add('store')
     if (this.isDataGone) add('data-gone')
     const behind = this.membersAhead
     if (behind > 0) add('store-behind', behind)

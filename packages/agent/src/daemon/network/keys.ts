@@ -144,7 +144,7 @@ export class Keys {
     } catch (error) {
       const detail = `The change is in effect, but it is lost at the next restart: ${reasonOf(error)}`
       throw new HttpProblem('ERR_FILE', detail, {
-        hint: 'Free space on that disk or repair it. Then add any existing key again, which saves all keys.',
+        hint: 'Remove that cause, for example by freeing disk space. Then add any existing key again, which saves all keys.',
       })
     }
   }

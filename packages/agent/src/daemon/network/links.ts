@@ -14,7 +14,7 @@ import type { Log } from '../logging/log.ts'
 export type AgentCluster = Pick<Cluster, 'ask' | 'members' | 'owner' | 'self' | 'stats' | 'topic'>
 
 /** The part of `ClusterNode` that the agent uses. */
-export interface AgentNode extends Pick<ClusterNode, 'drain' | 'isLost'> {
+export interface AgentNode extends Pick<ClusterNode, 'drain' | 'isLost' | 'localFailure'> {
   readonly state: Pick<ClusterNode['state'], 'list'>
 }
 

@@ -28,14 +28,14 @@ export interface LinkSockets {
    */
   listenOnUnixSocket?(host: string, port: number): void
   /**
-   * Opens a connection, and calls `done` once: with a pipe, or with nothing on failure. `attempt`
-   * selects which of our keys to try.
+   * Opens a connection, and calls `done` once: with a pipe, or on failure with the system's error
+   * code, if there is one. `attempt` selects which of our keys to try.
    */
   dial(
     host: string,
     port: number,
     attempt: number,
-    done: (pipe?: LinkPipe) => void,
+    done: (pipe?: LinkPipe, errorCode?: string) => void,
     handshake?: number,
   ): void
   /** Closes the listener and every connection. */

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { type CancelTimer, type Clock, systemClock } from '../../clock.ts'
+import { localFailure } from '../../transport/local-failure.ts'
 import type { LinkBudgets } from '../budget.ts'
 import type { OutgoingContent } from '../content.ts'
 import { linkLimits } from '../limits.ts'
@@ -94,6 +95,8 @@ interface Address {
   readonly handshake: number | undefined
   /** The index of the key to try on the next dial. */
   keyIndex: number
+  /** The system's error code, if the latest dial failed with one. */
+  errorCode?: string | undefined
 }
 
 function systemEnvironment(): LinkEnvironment {
@@ -151,7 +154,8 @@ export class LinkNode {
         flushSoon: () => void Promise.resolve().then(this.flush),
         unreachable: (peer) => {
           const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
-          const text = this.incompatibility(peer) ?? blockedText(peer, host, port)
+          const text =
+            this.localFailure(peer) ?? this.incompatibility(peer) ?? blockedText(peer, host, port)
           options.warn('links-blocked', text, host, port)
         },
         stalling: (peer) => {
@@ -265,6 +269,12 @@ export class LinkNode {
     return this.isLost(name) ? outdatedRuntime() : undefined
   }
 
+  /** Returns an explanation if this machine lacks the resources to open a link to the member. */
+  localFailure(name: string): string | undefined {
+    const cause = this.hasLink(name) ? undefined : localFailure(this.addresses.get(name)?.errorCode)
+    return cause && `No link to ${name} can be opened. ${cause}`
+  }
+
   /**
    * Whether our connections to the named member have been failing for one second, or it has left a
    * probe or dial unanswered for three seconds.
@@ -371,7 +381,8 @@ export class LinkNode {
     const address = this.addresses.get(attempt.peer.name)
     // We dial only members that gossip lists as current, and each of them has an address.
     if (address === undefined) return
-    const dialled = (pipe?: LinkPipe): void => {
+    const dialled = (pipe?: LinkPipe, errorCode?: string): void => {
+      address.errorCode = errorCode
       if (pipe === undefined) {
         address.keyIndex++
         this.links.connector.dialFailed(this.clock.now(), attempt)

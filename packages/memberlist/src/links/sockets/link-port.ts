@@ -3,6 +3,7 @@ import { performance } from 'node:perf_hooks'
 import { systemClock } from '../../clock.ts'
 import { endpointText } from '../../transport/address.ts'
 import { listen } from '../../transport/bind.ts'
+import { systemCode } from '../../transport/errors.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { LinkSockets } from './environment.ts'
 import { commonHandshake, OWN_HANDSHAKES } from './handshakes.ts'
@@ -82,7 +83,7 @@ export class LinkPort implements LinkSockets {
     host: string,
     port: number,
     attempt: number,
-    done: (pipe: SocketPipe | undefined) => void,
+    done: (pipe: SocketPipe | undefined, errorCode?: string) => void,
     handshake = OWN_HANDSHAKES.lowest,
   ): void {
     const { offered } = this.secrets
@@ -103,18 +104,22 @@ export class LinkPort implements LinkSockets {
     withinMs: number,
     secret: LinkSecret,
     handshake: number,
-    done: (pipe: SocketPipe | undefined) => void,
+    done: (pipe: SocketPipe | undefined, errorCode?: string) => void,
   ): void {
     const socket = connect(address)
     this.hold(socket)
     let isDone = false
+    let errorCode: string | undefined
     const finish = (connected: Socket | undefined, name?: string): void => {
       if (isDone) return
       isDone = true
       if (connected === undefined) socket.destroy()
-      done(connected && new SocketPipe(connected, secret.keyId.toString('hex'), name))
+      done(connected && new SocketPipe(connected, secret.keyId.toString('hex'), name), errorCode)
     }
-    const fail = (): void => finish(undefined)
+    const fail = (error?: unknown): void => {
+      if (error instanceof Error) errorCode = systemCode(error)
+      finish(undefined)
+    }
     const before = performance.eventLoopUtilization()
     socket.setTimeout(withinMs).on('timeout', () => {
       const { active, utilization } = performance.eventLoopUtilization(before)

@@ -1,5 +1,4 @@
-import { networkInterfaces } from 'node:os'
-import { endpointText } from '@hearsay/memberlist/internal'
+import { endpointText, ownAddresses } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
 import type { Discovery, DiscoveryContext } from '../../discovery/discovery.ts'
 import type { Api } from './api.ts'
@@ -53,7 +52,7 @@ export class KubernetesDiscovery implements Discovery {
       const named = listed.filter((slice) => serviceOf(slice) === this.app)
       // Look for all addresses of this pod. A dual-stack pod advertises one of them, and the
       // Service may list only the other.
-      const own = [host, ...addressesOfPod()]
+      const own = [host, ...ownAddresses()]
       const selecting = listed.filter((slice) => hostsOf(slice).some((each) => own.includes(each)))
       services = [...new Set((named.length > 0 ? named : selecting).map(serviceOf))]
     }
@@ -67,10 +66,6 @@ export class KubernetesDiscovery implements Discovery {
       `No Service in the namespace ${this.api.namespace} ${wanted}: create one, or name one with HEARSAY_COORDINATOR=kubernetes:SERVICE. A pod that needs no other sets \`join: []\`.`,
     )
   }
-}
-
-function addressesOfPod(): string[] {
-  return Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
 }
 
 function serviceOf({ metadata }: EndpointSlice): string {

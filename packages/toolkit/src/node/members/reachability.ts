@@ -35,8 +35,10 @@ export class Reachability implements Feature {
   reasons(): HealthReason[] {
     const { node } = this
     const peers = node.membership.peers.filter(({ name }) => !isVisitor(name))
-    const incompatible = peers.flatMap(({ name }) => node.incompatibility(name) ?? [])
-    if (incompatible.length > 0) return [{ code: 'link-unreachable', message: incompatible[0] }]
+    const causes = peers.flatMap(
+      ({ name }) => node.localFailure(name) ?? node.incompatibility(name) ?? [],
+    )
+    if (causes.length > 0) return [{ code: 'link-unreachable', message: causes[0] }]
     const lost = peers
       .filter(({ name, isStuck }) => !isStuck && node.isLost(name))
       .map(({ name, host, linkPort }) => `${name} (${host}, TCP port ${linkPort})`)

@@ -5,6 +5,7 @@ import {
   type Clock,
   DEFAULT_PORT,
   endpointText,
+  localFailure,
   mapWidening,
   shared,
   within,
@@ -248,6 +249,10 @@ export class AddressJoiner {
     }
     const outcomes = error.data['outcomes'] as readonly JoinOutcome[] | undefined
     const { message, data } = outcomes?.[0]?.error ?? error
+    // A connection that we could not even attempt does not show that the port is closed. But if
+    // IPv6 is turned off, as in many containers, no process can listen on `::1`.
+    const lacksIPv6 = data['reason'] === 'EADDRNOTAVAIL' && host.includes(':')
+    if (localFailure(data['reason']) && !lacksIPv6) return { result: 'failed', problem: message }
     const isRefused = this.isHere(host) || data['reason'] === 'ECONNREFUSED'
     if (isRefused) return { result: 'refused', problem: message }
     if (!CUT_OFF.includes(data['reason'])) return { result: 'failed', problem: message }

@@ -82,7 +82,7 @@ export function operatorRoutes(
           version,
           node: process.version,
           startedAt: agent.startedAt.toISOString(),
-          memoryBytes: process.memoryUsage.rss(),
+          memoryBytes: residentBytes(),
         },
       }),
     }),
@@ -130,4 +130,13 @@ export function operatorRoutes(
       },
     }),
   ]
+}
+
+function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss()
+  } catch {
+    // On Linux, reading the current size needs a free file descriptor. Reading the peak does not.
+    return process.resourceUsage().maxRSS * 1024
+  }
 }
