@@ -28,10 +28,13 @@ function listenToSignals(): void {
   }
   process.on('SIGINT', onSignal)
   process.on('SIGTERM', onSignal)
-  // Stop gracefully when the terminal is closed, which sends SIGHUP. If stdin is not a terminal,
-  // SIGHUP keeps its default action and kills the process. That is true even under `nohup`, because
-  // Node resets ignored signals at startup.
-  if (process.stdin.isTTY) process.on('SIGHUP', () => onSignal('SIGTERM'))
+  // Without a listener, SIGHUP would kill the process even under `nohup`, because Node resets
+  // ignored signals at startup. SIGHUP never counts as the second signal: a closing terminal may
+  // send it twice, and systemd may send it right after SIGTERM.
+  process.on('SIGHUP', () => {
+    signalCode ??= codes.SIGTERM
+    interrupted.abort(new Error('SIGHUP'))
+  })
   // The IPC channel closes when the parent exits, so an agent started by `hearsay cluster` always
   // stops with that command.
   if (process.channel) process.on('disconnect', () => onSignal('SIGTERM'))

@@ -54,9 +54,14 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
     joining.catch((error: unknown) => log.error({ error: String(error) }, 'Joining failed.'))
     await aborted(ended)
     if (asked.signal.aborted) return
+    const received = (interrupted.reason as Error | undefined)?.message
+    if (received === 'SIGHUP') {
+      log.warn(
+        'SIGHUP stops the agent, even under nohup. To keep an agent running after its terminal closes, start it with setsid or as a service.',
+      )
+    }
     log.info('Leaving. A second signal ends this at once.')
-    const signal =
-      (interrupted.reason as Error | undefined)?.message === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
+    const signal = received === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
     const sender = senderOf(signal)
     if (!isHurried(signal, sender) && allowedDelay(configuration.shutdownDelay, sender, log) > 0) {
       agent.readiness.isAboutToLeave = true

@@ -28,8 +28,8 @@ export interface ProcessIo {
   readonly stderr: Sink
   readonly environment: Readonly<Record<string, string | undefined>>
   /**
-   * Aborts at the first SIGINT or SIGTERM, so that the command can stop gracefully. A closed
-   * terminal or IPC channel counts as SIGTERM.
+   * Aborts at the first SIGINT, SIGTERM or SIGHUP, so that the command can stop gracefully. A
+   * closed IPC channel counts as SIGTERM.
    */
   readonly interrupted: AbortSignal
 }

@@ -77,7 +77,7 @@ describe('hearsay agent', patience, () => {
     expect(await hearsay('doctor', '-o', 'ndjson', '--http', http)).toMatchObject({ exitCode: 0 })
   })
 
-  test.each(['SIGTERM', 'SIGINT'] as const)(
+  test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)(
     'reports unready after it receives %s, but keeps accepting writes during --shutdown-delay',
     async (signal) => {
       const first = agent('--shutdown-delay', '1h')
@@ -107,6 +107,16 @@ describe('hearsay agent', patience, () => {
     await second.narrated('Leaving.')
     second.signal(signal)
     expect(await second.ended).toBe(exitCode)
+  })
+
+  test.each(['SIGTERM', 'SIGHUP'])('finishes leaving if SIGHUP follows %s', async (signal) => {
+    const only = agent('--shutdown-delay', '1h')
+    const { http } = await only.event('ready')
+    only.signal(signal)
+    await only.narrated('Leaving.')
+    only.signal('SIGHUP')
+    await fetch(`http://${http}/v1/leave`, { method: 'POST' })
+    expect(await only.ended).toBe(0)
   })
 
   test('leaves the cluster and exits when a client runs `hearsay leave`', async () => {
