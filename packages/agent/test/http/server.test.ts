@@ -124,6 +124,27 @@ describe('Pipelined reads of a large value', () => {
   })
 })
 
+test('Pipelined reads of a small value are all answered, with few responses in memory at a time', async () => {
+  const api = apiOf()
+  await api.call('PUT', '/v1/kv/a', { body: 'v'.repeat(16_000) })
+  const responses = []
+  let maxUnsentBytes = 0
+  const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, (incoming, outgoing) => {
+    responses.push(outgoing)
+    outgoing.once('finish', () => {
+      const unsentBytes = responses.reduce((sum, each) => sum + each.writableLength, 0)
+      maxUnsentBytes = Math.max(maxUnsentBytes, unsentBytes)
+    })
+    api.answer(incoming, outgoing)
+  })
+  open.push(server)
+  const get = 'GET /v1/kv/a HTTP/1.1\r\nHost: localhost\r\n'
+  const requests = `${`${get}\r\n`.repeat(499)}${get}Connection: close\r\n\r\n`
+  const answers = await exchange(server.bound.port, requests)
+  expect(answers.match(/HTTP\/1.1 200/g)).toHaveLength(500)
+  expect(maxUnsentBytes).toBeLessThan(8 * 16_000)
+})
+
 describe('When a request is malformed, the server sends an application/problem+json error', () => {
   test.each([
     [

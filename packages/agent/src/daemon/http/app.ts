@@ -136,7 +136,7 @@ export class App {
     }
     const { length } = reply.body
     if (method !== 'GET' || length <= httpLimits.smallAnswerBytes) {
-      exchange.tookEffect()
+      exchange.respondsWith(length)
       write(outgoing, reply, more)
       return
     }

@@ -55,6 +55,12 @@ export class HttpExchange implements RequestHead {
     this.pipeline = undefined
   }
 
+  /** Like `tookEffect`, but the next request waits if too many responses are still unsent. */
+  respondsWith(bytes: number): void {
+    this.pipeline?.nextAfter(this.outgoing, bytes)
+    this.pipeline = undefined
+  }
+
   /**
    * Aborts if the client disconnects before the response is sent. It is created on demand, because
    * most requests never wait.
