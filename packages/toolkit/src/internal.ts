@@ -25,6 +25,7 @@ export { HANDLES } from './node/members/view.ts'
 export type { ClusterNode } from './node/node.ts'
 export { isHurried, senderOf } from './runtime/hurry.ts'
 export { AddressJoiner } from './runtime/member/address-joiner.ts'
+export { StoreUse } from './runtime/member/messages.ts'
 export { Servers } from './runtime/servers/servers.ts'
 
 export interface ConnectOptions {

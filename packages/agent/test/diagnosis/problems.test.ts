@@ -10,10 +10,10 @@ const links = { port: 8_946, lowest: 1, highest: 1, isStuck: false }
 const bob = memberOf('bob', { host: '10.0.0.2', speaks: { map: true, links } })
 
 /** An agent in fake time. `found` lists its findings, with ✗ for a verdict and ! for a notice. */
-function start({ members = [], saved, savedAgoMs = 0 } = {}) {
+function start({ members = [], saved, savedAgoMs = 0, directory } = {}) {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance', 'Date'] })
   onTestFinished(() => void vi.useRealTimers())
-  const data = saved && new DataDirectory(temporaryDirectory())
+  const data = saved && new DataDirectory(directory ?? temporaryDirectory())
   data?.saveMembers(saved)
   if (data) utimesSync(data.membersPath, new Date(), new Date(Date.now() - savedAgoMs))
   const api = apiOf({ list: new FakeMemberlist(members), data })
@@ -199,6 +199,32 @@ describe('a member that is listed in members.json but has not been seen since th
     expect(await found()).toEqual(['! absent-member bob'])
     expect(data.knownMembers()).toEqual(['bob/10.0.0.2:7946'])
     expect((await call('DELETE', '/v1/members/cat')).status).toBe(404)
+  })
+
+  const application = { ...cat, speaks: { map: true, links: { ...links, storeUse: 2 } } }
+  const agent = { ...cat, speaks: { map: true, links: { ...links, storeUse: 1 } } }
+
+  test.each([
+    ['is not reported if it was seen leaving', 'leave', agent, []],
+    ['is reported if it was seen failing', 'fail', agent, ['! absent-member cat']],
+    ['is not reported if it turned out to be an application', 'update', application, []],
+    ['is reported if it is an agent', 'update', agent, ['! absent-member cat']],
+  ])('%s', async (_, type, member, expected) => {
+    const { data, list } = start({ saved: [cat] })
+    list.tell({ type, member, previous: cat })
+    expect(await start({ saved: [], directory: data.path }).found()).toEqual(expected)
+    expect(data.knownMembers()).toEqual(['cat/10.0.0.3:7946'])
+  })
+
+  test('is not reported if it joined as an application', async () => {
+    expect(await start({ saved: [application] }).found()).toEqual([])
+  })
+
+  test('is reported if it had left, but then rejoined', async () => {
+    const { data, list } = start({ saved: [cat] })
+    list.tell({ type: 'leave', member: cat })
+    const { found } = start({ saved: [cat], directory: data.path })
+    expect(await found()).toEqual(['! absent-member cat'])
   })
 
   test('can be dismissed through an agent that never knew it', async () => {

@@ -5,7 +5,7 @@ import { type DataDirectory, savedMemberOf } from '../disk/data-directory.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import type { Problem, Report } from './report.ts'
 
-type Data = Pick<DataDirectory, 'knownMembers' | 'membersSavedAt'>
+type Data = Pick<DataDirectory, 'expectedMembers' | 'membersSavedAt'>
 
 /**
  * Tracks the members that were saved before this agent restarted, and have not come back since.
@@ -23,7 +23,7 @@ export class AbsentMembers {
     data: Data | undefined,
     forgetAfterMs: number,
   ) {
-    const saved = data?.knownMembers().map(savedMemberOf) ?? []
+    const saved = data?.expectedMembers().map(savedMemberOf) ?? []
     const lasting = saved.filter(({ name }) => !isVisitor(name))
     this.addresses = new Map(lasting.map(({ name, address }) => [name, address]))
     this.savedAt = data?.membersSavedAt() ?? this.startedAt

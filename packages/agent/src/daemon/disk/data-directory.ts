@@ -12,6 +12,7 @@ import { readJsonFile } from '@hearsay/input'
 import type { KeyValueStore } from '@hearsay/kv'
 import { diskRefuses, makeDirectory } from '@hearsay/kv/internal'
 import type { Member } from '@hearsay/memberlist'
+import { StoreUse } from 'hearsay/internal'
 import { z } from 'zod'
 import { addressText, readJoinAddress } from '../../configuration/address.ts'
 import { CommandFailure, reasonOf, systemCode, usageFailure } from '../../failure.ts'
@@ -23,6 +24,8 @@ const membersSchema = z.object({
   wasLast: z.boolean().optional(),
   copyOf: z.string().optional(),
   members: z.array(z.string().transform(readJoinAddress)).max(1_048_576),
+  /** The entries of `members` that serve only as join addresses, and are not expected back. */
+  notExpected: z.array(z.string()).optional(),
 })
 
 /** The maximum number of members that are saved for rejoining at the next start. */
@@ -135,6 +138,23 @@ export class DataDirectory {
     return this.read()?.members ?? []
   }
 
+  /**
+   * Returns the saved members that should return after a restart. That excludes the members that
+   * this agent saw leave, and an application's processes, which every deploy replaces.
+   */
+  expectedMembers(): string[] {
+    const { members = [], notExpected = [] } = this.read() ?? {}
+    return members.filter((entry) => !notExpected.includes(entry))
+  }
+
+  /** Removes the member from `expectedMembers`, but keeps its address for rejoining. */
+  stopExpecting(member: Member): void {
+    const before = this.read()
+    const entry = joinText(member)
+    if (!before?.members.includes(entry) || before.notExpected?.includes(entry)) return
+    this.write({ ...before, notExpected: [...(before.notExpected ?? []), entry] })
+  }
+
   /** Returns the time at which `members.json` was last written, in milliseconds since the epoch. */
   membersSavedAt(): number | undefined {
     try {
@@ -172,12 +192,12 @@ export class DataDirectory {
     const known = members
       .filter((member) => !member.local && member.name.isWellFormed())
       .slice(0, maxKnownMembers)
-      .map(joinText)
+    const notExpected = known.filter(isApplicationProcess).map(joinText)
     // If no other member is left, keep the members that were saved before, so that the agent can
     // still rejoin them.
     const before = known.length === 0 ? this.read() : undefined
     const name = members.find(({ local }) => local)?.name
-    if (known.length > 0) this.write({ name, members: known })
+    if (known.length > 0) this.write({ name, members: known.map(joinText), notExpected })
     else if (before?.members.length) this.write({ ...before, wasLast: hasAllKeys })
     else if (before?.copyOf !== undefined) this.write(before)
   }
@@ -215,6 +235,11 @@ export class DataDirectory {
     } catch {}
     await this.kernelLock?.close()
   }
+}
+
+/** Whether the member announces a lease store, which an agent never does. */
+export function isApplicationProcess({ speaks }: Member): boolean {
+  return (speaks?.links?.storeUse ?? StoreUse.unknown) > StoreUse.harmless
 }
 
 function pidPathIn(directory: string): string {

@@ -1,4 +1,4 @@
-import type { DataDirectory } from '../disk/data-directory.ts'
+import { type DataDirectory, isApplicationProcess } from '../disk/data-directory.ts'
 import type { Log } from '../logging/log.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { hasRealPeer, onRealPeer } from './real-peers.ts'
@@ -25,6 +25,11 @@ export class SavedMembers implements Disposable {
     this.parts = parts
     onRealPeer(list, () => {
       if (data !== undefined) data.copyOf = undefined
+    })
+    list.on('event', (event) => {
+      // A process may announce its lease store only after it has joined.
+      if (event.type === 'leave' || (event.type === 'update' && isApplicationProcess(event.member)))
+        this.change((data) => data.stopExpecting(event.member))
     })
   }
 
