@@ -28,6 +28,16 @@ export interface Layers {
 }
 
 /**
+ * An empty list or object in the configuration file means "not set", except for these flags. They
+ * protect the cluster or its data, so a template that lacks their value must not turn them off.
+ */
+const protections = new Set([
+  ...['key', 'keyringFile', 'token', 'label', 'requireJoin', 'dataDir'],
+  ...['transport', 'tlsCert', 'tlsKey', 'tlsCa', 'tlsServerName'],
+  ...['acks', 'ifAbsent', 'ifVersion', 'prefix'],
+])
+
+/**
  * Determines the value of every flag. The command line overrides the environment, which overrides
  * the file.
  * @throws CommandFailure with exit code 2 if a value is invalid. The message gives the expected
@@ -66,13 +76,15 @@ function find(
       notes.push(`${name} is ignored: ${text} is what Kubernetes sets for a service of that name.`)
       continue
     }
-    const texts = key === 'join' && isEmptyList(text) ? [] : flag.partsOf(text)
+    const texts = key === 'join' && isEmptyList(text) ? undefined : flag.partsOf(text)
     return { texts, origin: { source: 'environment', label: name } }
   }
   const filed = layers.file?.given[key]
   if (layers.file !== undefined && filed !== undefined) {
     const label = `${layers.file.path}: ${flagName(key)}`
-    return { texts: split(filed), origin: { source: 'file', label } }
+    const texts = split(filed)
+    if (texts.length > 0 || protections.has(key))
+      return { texts, origin: { source: 'file', label } }
   }
   return { texts: undefined, origin: { source: 'default', label: 'default' } }
 }
@@ -85,7 +97,7 @@ function find(
 function replacedSettings(used: Origin, { environment, file }: Layers): string[] {
   const sources = [
     ...(environment['HEARSAY_SET'] ? ['HEARSAY_SET'] : []),
-    ...(file?.given['set'] ? [`${file.path}: set`] : []),
+    ...(file?.given['set']?.length ? [`${file.path}: set`] : []),
   ]
   return sources
     .filter((label) => label !== used.label)
@@ -98,7 +110,7 @@ function replacedSettings(used: Origin, { environment, file }: Layers): string[]
 function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Origin): unknown {
   const quoted = flag.secret ? 'a value that is not shown' : `"${texts.at(-1) ?? ''}"`
   const read = (): unknown => {
-    if (texts.length === 0) throw new Refusal('at least one value')
+    if (texts.length === 0) throw new Refusal('at least one value', 'empty')
     return flag.read(texts)
   }
   return readGiven(origin.label, read, quoted)

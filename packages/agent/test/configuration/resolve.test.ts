@@ -24,6 +24,27 @@ describe('Flag resolution', () => {
     expect(origins.bind).toEqual({ source: 'default', label: 'default' })
   })
 
+  test.each(['join', 'set', 'meta', 'corsOrigin', 'advertise'])(
+    'treats an empty %s in the file as not set',
+    (key) => {
+      expect(resolve({ file: file({ [key]: [] }) })).toEqual(resolve({}))
+    },
+  )
+
+  test.each(['key', 'keyringFile', 'token', 'label', 'tlsCa', 'dataDir'])(
+    'refuses an empty %s in the file, which would lift a protection',
+    (key) => {
+      expect(() => resolve({ file: file({ [key]: [] }) })).toThrow(
+        'is empty; expected at least one',
+      )
+    },
+  )
+
+  test('joins nobody with HEARSAY_JOIN=[], even if the file has addresses', () => {
+    const layers = { environment: { HEARSAY_JOIN: '[]' }, file: file({ join: ['a'] }) }
+    expect(resolve(layers).values.join).toEqual([])
+  })
+
   test('replaces a list from the environment with the list from the command line, instead of merging the two', () => {
     const environment = { HEARSAY_JOIN: '10.0.0.1,10.0.0.2' }
     expect(resolve({ environment }).values.join).toEqual(['10.0.0.1', '10.0.0.2'])
