@@ -1,6 +1,6 @@
 import { shortNames } from '@hearsay/input/short-names'
 import { type Hue, type Paint, plain } from './color.ts'
-import { fit, pad, printable, textWidth } from './printable.ts'
+import { fit, pad, printable, textWidth, wrapped } from './printable.ts'
 
 export type Cell = string | { readonly text: string; readonly hue: Hue }
 
@@ -104,15 +104,4 @@ function shrink(widths: number[], total: number): void {
     if (widest <= 1) return
     widths[widths.lastIndexOf(widest)] = widest - 1
   }
-}
-
-function wrapped(text: string, width: number): string[] {
-  const lines: string[] = []
-  for (const word of text.split(' ')) {
-    const line = lines.at(-1)
-    if (line !== undefined && textWidth(`${line} ${word}`) <= width) {
-      lines[lines.length - 1] = `${line} ${word}`
-    } else lines.push(word)
-  }
-  return lines
 }

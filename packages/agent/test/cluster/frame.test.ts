@@ -52,10 +52,10 @@ describe('The live view of hearsay cluster', () => {
   test('shows the members and the suggested commands', () => {
     const children = [child(1, all), child(2, all), child(3, all)]
     expect(frameLines(input(children), size, plain)).toEqual([
-      ' NAME    STATE    FOR   GOSSIP          HTTP   PROCESS  SEEN BY',
-      ' node-1  ● alive  12 s  127.0.0.1:7946  :4001  1001     3 of 3',
-      ' node-2  ● alive  12 s  127.0.0.1:7947  :4002  1002     3 of 3',
-      ' node-3  ● alive  12 s  127.0.0.1:7948  :4003  1003     3 of 3',
+      ' NAME    STATE    FOR   GOSSIP          HTTP   PROCESS  HEARD BY',
+      ' node-1  ● alive  12 s  127.0.0.1:7946  :4001  1001     2 of 2',
+      ' node-2  ● alive  12 s  127.0.0.1:7947  :4002  1002     2 of 2',
+      ' node-3  ● alive  12 s  127.0.0.1:7948  :4003  1003     2 of 2',
       ' ',
       ' Kill one   kill -9 1003',
       ' Add one    npx hearsay agent --profile local --join 127.0.0.1:7946',
@@ -74,12 +74,12 @@ describe('The live view of hearsay cluster', () => {
     expect(text).not.toContain("'")
   })
 
-  test('shows a killed agent, and how many agents already see it as failed', () => {
+  test('shows a killed agent, and how many agents still hear it', () => {
     const failed = [member(1), member(2, 'failed'), member(3)]
     const suspected = [member(1), member(2, 'suspect'), member(3)]
     const killed = child(2, all, { code: null, signal: 'SIGKILL' })
     const lines = frameLines(input([child(1, failed), killed, child(3, suspected)]), size, plain)
-    expect(lines[2]).toBe(' node-2  ✗ failed  12 s  127.0.0.1:7947  :4002  killed SIGKILL  1 of 2')
+    expect(lines[2]).toBe(' node-2  ✗ failed  12 s  127.0.0.1:7947  :4002  killed SIGKILL  0 of 2')
   })
 
   test('shows the cluster as the second agent sees it once the first agent has exited', () => {
@@ -162,6 +162,21 @@ describe('The terminal screen of hearsay cluster', () => {
     expect(writes[0]).toBe('\u001b[?2026h\ra\u001b[K\nb\u001b[K\n\u001b[J\u001b[?2026l')
     expect(writes[1]).toContain('\u001b[2Aa\u001b[K\nc')
     expect(writes[2]).toContain('\u001b[3Ae\u001b[K\n\u001b[J')
+  })
+
+  test('moves up by all rows of a line that the terminal has wrapped', () => {
+    const sink = new FakeSink({ columns: 10, rows: 24 })
+    const screen = new Screen(sink)
+    screen.draw(['x'.repeat(21), `\u001b[31m${'x'.repeat(10)}\u001b[39m`, ''])
+    screen.draw(['next'])
+    expect(sink.text).toContain('\u001b[5Anext')
+  })
+
+  test('omits the lines that would make the terminal scroll', () => {
+    const sink = new FakeSink({ columns: 10, rows: 3 })
+    new Screen(sink).draw(['first', 'second', 'third'])
+    expect(sink.text).toContain('second')
+    expect(sink.text).not.toContain('third')
   })
 
   test('is cleared after a resize, because lines may have wrapped', () => {

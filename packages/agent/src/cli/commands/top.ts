@@ -7,7 +7,7 @@ import { viewSchema } from '../../contract/diagnosis-schemas.ts'
 import { memberSchema } from '../../contract/schemas.ts'
 import { CommandFailure } from '../../failure.ts'
 import { Keyboard } from '../../output/keyboard.ts'
-import { printable } from '../../output/printable.ts'
+import { printable, wrapped } from '../../output/printable.ts'
 import { Screen } from '../../output/screen.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { type TopInput, topLines } from '../views/top-frame.ts'
@@ -44,10 +44,11 @@ export const top = clientCommand({
     try {
       while (!ended.aborted) {
         if (screen !== undefined) {
-          const header = trouble === undefined ? [] : [` ${output.paint('red', trouble)}`]
+          const { columns, rows } = screen.size
+          const warning = trouble === undefined ? [] : wrapped(trouble, columns - 2)
+          const header = warning.map((line) => ` ${output.paint('red', line)}`)
           const quitKey = keyboard?.isReading === true ? 'q' : 'Ctrl-C'
           const footer = ['', ` ${output.paint('dim', `Press ${quitKey} to quit.`)}`]
-          const { columns, rows } = screen.size
           const size = { columns, rows: rows - header.length - footer.length }
           screen.draw([...header, ...topLines(latest, size, output.paint), ...footer])
         } else if (output.format !== 'table') output.json(latest.view)

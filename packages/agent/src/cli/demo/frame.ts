@@ -51,15 +51,15 @@ function block(lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : ['', ...lines]
 }
 
-const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HTTP', 'PROCESS', 'SEEN BY']
+const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HTTP', 'PROCESS', 'HEARD BY']
 
 function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
   const running = children.filter((child) => child.isRunning)
   const row = (name: string, member?: MemberJson, child?: ChildAgent): Cell[] => {
     const state = member?.state ?? (child?.isRunning === true ? 'starting' : 'forgotten')
-    // Count the agents that see the member in this state. If some do not, the change is still
-    // spreading by gossip.
-    const same = running.filter((each) => each.view.get(name)?.state === state)
+    // As in `hearsay top`, count the other agents that consider the member alive.
+    const observers = running.filter((each) => each.name !== name)
+    const hearing = observers.filter((each) => each.view.get(name)?.state === 'alive')
     return [
       name,
       stateCell(state),
@@ -67,7 +67,7 @@ function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
       member === undefined ? (child?.ready?.gossip ?? '') : addressText(member.host, member.port),
       httpCell(child),
       processCell(child),
-      member === undefined ? '' : `${same.length} of ${running.length}`,
+      member === undefined ? '' : `${hearing.length} of ${observers.length}`,
     ]
   }
   const view = new Map(reporter?.view)

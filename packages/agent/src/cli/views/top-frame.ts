@@ -3,6 +3,7 @@ import type { ViewJson } from '../../contract/diagnosis-schemas.ts'
 import type { MemberJson } from '../../contract/schemas.ts'
 import { ageText } from '../../output/age.ts'
 import { type Paint, stateCell } from '../../output/color.ts'
+import { heightOf, linesWithin } from '../../output/screen.ts'
 import { type Cell, tableLines } from '../../output/table.ts'
 import { briefLines } from './verdict-lines.ts'
 
@@ -13,6 +14,9 @@ export interface TopInput {
 }
 
 const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HEARD BY', 'ROUND TRIP']
+/** A long diagnosis leaves this many rows for the member table. */
+const minTableRows = 6
+const indented = (line: string) => ` ${line}`
 
 /**
  * Renders one frame of `hearsay top`: the diagnosed faults (verdicts), then the member table. If
@@ -24,8 +28,14 @@ export function topLines(
   paint: Paint,
 ): string[] {
   const width = size.columns - 2
-  const brief = briefLines(view, now, paint, width)
-  const room = Math.max(2, size.rows - brief.length - 3)
+  const diagnosis = briefLines(view, now, paint, width).map(indented)
+  // Three rows go to the note about a cut diagnosis, a blank line and the cursor.
+  const usableRows = size.rows - 3
+  const briefRows = Math.max(2, usableRows - Math.min(minTableRows, members.length + 1))
+  const brief = linesWithin(diagnosis, size.columns, briefRows)
+  const rest =
+    brief.length < diagnosis.length ? [paint('dim', '… `hearsay doctor` shows the rest')] : []
+  const room = Math.max(2, usableRows - heightOf(brief, size.columns))
   const isCut = members.length + 1 > room
   const trouble = (member: MemberJson) => Number(member.state === 'alive')
   const shown = isCut
@@ -34,7 +44,7 @@ export function topLines(
   const rows = shown.map((member) => row(member, view, now))
   const more = isCut ? [paint('dim', `… and ${members.length - shown.length} more`)] : []
   const table = tableLines(headings, rows, { paint, width })
-  return [...brief, '', ...table, ...more].map((line) => ` ${line}`)
+  return [...brief, ...[...rest, '', ...table, ...more].map(indented)]
 }
 
 function row(member: MemberJson, { sees }: ViewJson, now: number): Cell[] {

@@ -1,7 +1,7 @@
 import type { VerdictJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
 import { ageText } from '../../output/age.ts'
 import type { Paint } from '../../output/color.ts'
-import { fit, printable } from '../../output/printable.ts'
+import { printable, textWidth, wrapped } from '../../output/printable.ts'
 
 type Finding = VerdictJson & { readonly isNotice?: true }
 
@@ -14,20 +14,35 @@ export function findingsOf({ verdicts, notices = [] }: ViewJson): Finding[] {
 }
 
 export function verdictLines(verdict: Finding, now: number, paint: Paint): string[] {
-  const { steps, why } = verdict
-  const numbered = steps.flatMap(({ command, text }, index) => [
-    `  ${index + 1}. ${printable(text)}`,
-    ...(command === undefined ? [] : [`     ${paint('cyan', `$ ${printable(command)}`)}`]),
-  ])
-  return [headline(verdict, now, paint), `  ${printable(why)}`, ...numbered]
+  const width = Number.POSITIVE_INFINITY
+  return [...headline(verdict, now, paint, width), ...adviceLines(verdict, paint, width)]
 }
 
-function headline(verdict: Finding, now: number, paint: Paint): string {
+/** Renders the explanation and the steps. A command stays on one line, so that it can be copied. */
+function adviceLines({ steps, why }: Finding, paint: Paint, width: number): string[] {
+  const numbered = steps.flatMap(({ command, text }, index) => [
+    ...paragraph(`  ${index + 1}. `, text, width),
+    ...(command === undefined ? [] : [`     ${paint('cyan', `$ ${printable(command)}`)}`]),
+  ])
+  return [...paragraph('  ', why, width), ...numbered]
+}
+
+function paragraph(prefix: string, text: string, width: number): string[] {
+  return wrapped(printable(text), width - prefix.length).map(
+    (line, index) => (index === 0 ? prefix : ' '.repeat(prefix.length)) + line,
+  )
+}
+
+function headline(verdict: Finding, now: number, paint: Paint, width: number): string[] {
   const { agree, of, since, text } = verdict
   const agreed = of > 1 ? `, ${agree} of ${of} say so` : ''
   const spread = since === undefined ? '' : ` (for ${ageText(now - Date.parse(since))}${agreed})`
   const [hue, mark] = verdict.isNotice ? (['yellow', '!'] as const) : (['red', '✗'] as const)
-  return `${paint(hue, `${mark} ${printable(text)}`)}${paint('dim', spread)}`
+  const lines = paragraph(`${mark} `, text, width)
+  if (spread !== '' && textWidth(`${lines.at(-1)}${spread}`) > width) lines.push(' ')
+  return lines.map(
+    (line, index) => paint(hue, line) + (index === lines.length - 1 ? paint('dim', spread) : ''),
+  )
 }
 
 export function noVerdictLine({ members, notices = [], sees }: ViewJson): string {
@@ -57,11 +72,11 @@ export function noVerdictLine({ members, notices = [], sees }: ViewJson): string
 export function briefLines(view: ViewJson, now: number, paint: Paint, width: number): string[] {
   const findings = findingsOf(view)
   const [first] = findings
-  if (first === undefined) return [paint('bold', fit(noVerdictLine(view), width))]
-  const [, why = '', ...steps] = verdictLines(first, now, (_hue, text) => text)
+  if (first === undefined)
+    return wrapped(noVerdictLine(view), width).map((line) => paint('bold', line))
   return [
-    ...findings.map((verdict) => headline(verdict, now, paint)),
+    ...findings.flatMap((verdict) => headline(verdict, now, paint, width)),
     '',
-    ...[why, ...steps].map((line) => fit(line, width)),
+    ...adviceLines(first, paint, width),
   ]
 }
