@@ -2,7 +2,7 @@ import { MemberlistError } from '@hearsay/memberlist'
 import { CommanderError } from 'commander'
 import { runProgram } from '../../src/cli/program.ts'
 import { CommandFailure, failureOf } from '../../src/failure.ts'
-import { type FakeSurroundings, fakeProcessIo } from '../fakes/fake-process-io.ts'
+import { type FakeProcessIo, fakeProcessIo } from '../fakes/fake-process-io.ts'
 
 export interface Ran {
   readonly exitCode: number
@@ -16,7 +16,7 @@ export interface Ran {
 /** Runs a command line within this process, as `main.ts` does. */
 export async function run(
   words: readonly string[],
-  io: FakeSurroundings = fakeProcessIo(),
+  io: FakeProcessIo = fakeProcessIo(),
 ): Promise<Ran> {
   const { stdout, stderr } = io
   const ran = (exitCode: number, failure?: CommandFailure): Ran => ({

@@ -42,7 +42,7 @@ export class FakeSink implements Sink {
   }
 }
 
-export interface FakeSurroundings extends ProcessIo {
+export interface FakeProcessIo extends ProcessIo {
   readonly stdout: FakeSink
   readonly stderr: FakeSink
 }
@@ -54,7 +54,7 @@ export function fakeProcessIo(
     readonly terminal?: { readonly columns: number; readonly rows: number }
     readonly interrupted?: AbortSignal
   } = {},
-): FakeSurroundings {
+): FakeProcessIo {
   const { stdin, environment = {}, terminal, interrupted } = options
   const input = Readable.from(stdin === undefined ? [] : [Buffer.from(stdin)])
   return {

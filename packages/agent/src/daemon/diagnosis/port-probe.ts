@@ -26,7 +26,10 @@ interface ProbeResult {
 
 const connectMs = 1_000
 const againMs = 10_000
-/** Resolves with true if a member answers on the open port. A rejection counts as false. */
+/**
+ * Resolves with true if a member answers on the open port. A rejection gives the result `expired`
+ * if the cause is an expired certificate, and otherwise `open`.
+ */
 export type Handshake = (target: Target) => Promise<boolean>
 
 /**

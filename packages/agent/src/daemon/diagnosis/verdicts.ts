@@ -13,7 +13,7 @@ import { workVerdicts } from './work.ts'
 
 export type Findings = Required<Pick<ViewJson, 'verdicts' | 'notices'>>
 
-/** Returns all verdicts (diagnosed faults), worst first, and the notices (minor findings). */
+/** Returns all verdicts (diagnosed faults) and the notices (minor findings). */
 export function findingsOf(snapshot: Snapshot): Findings {
   const known = verdictsOf(snapshot)
   const { verdicts, notices } = problemVerdicts(snapshot, known)
@@ -24,9 +24,9 @@ export function findingsOf(snapshot: Snapshot): Findings {
 }
 
 /**
- * Returns the faults (verdicts) that are diagnosed for the members, worst first. A member that is
- * only suspected normally gets no verdict, because most suspicions are refuted. See
- * `missingMembers` for the exception.
+ * Returns the faults (verdicts) that are diagnosed for the members. They are ordered by kind, so
+ * that a likely cause comes before its effects. A member that is only suspected normally gets no
+ * verdict, because most suspicions are refuted. See `missingMembers` for the exception.
  */
 export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const unreadable = unreadableMembers(snapshot)
