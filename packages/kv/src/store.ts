@@ -159,7 +159,10 @@ export interface WatchOptions {
   readonly key?: string | undefined
   /** Watches only the keys that begin with this text. Default: all keys. */
   readonly prefix?: string | undefined
-  /** Resumes after the change with this `cursor`. Default: only changes from now on. */
+  /**
+   * Resumes after the change with this `cursor`. With `'0'`, you first get a `reset` and the present
+   * keys. Default: only changes from now on.
+   */
   readonly since?: string | undefined
   /** Ends the iteration when it fires. Default: none. */
   readonly signal?: AbortSignal | undefined
@@ -361,7 +364,7 @@ export type StoreLinks = Pick<MemberLinks, 'answer' | 'ask'>
 export interface KeyValueStore extends AsyncDisposable {
   readonly wire: 'native' | 'go-example'
 
-  /** Pass this to `Memberlist.create({ delegate })`. */
+  /** Only the Go example's store needs this passed to `Memberlist.create({ delegate })`. */
   readonly delegate: Delegate
 
   /** The error with which the disk currently refuses writes, or undefined while the disk works. */
@@ -375,8 +378,8 @@ export interface KeyValueStore extends AsyncDisposable {
 
   /**
    * Starts to replicate. Call it once, right after `Memberlist.create`. The native store uses the
-   * links that you pass, or opens its own. For its own links, it tries 100 ports, starting at the
-   * gossip port + 1000, and then any free port.
+   * links that you pass, or else shares the member's links. If those are not open yet, it tries 100
+   * ports, starting at the gossip port + 1000, and then any free port.
    * @throws KvError ERR_KV_OPTION, ERR_KV_CLOSED; MemberlistError, for example when the port cannot
    * be opened
    */

@@ -47,6 +47,12 @@ export const errorCodes = [
   'ERR_DELEGATE',
   /** The caller's AbortSignal fired, or a stream was used after this side had closed it. */
   'ERR_ABORTED',
+  /** The member has no handler for the request, or no open links. Nothing ran. */
+  'ERR_NO_HANDLER',
+  /** The request's handler failed. `cause` has the message, name and code of its error. */
+  'ERR_HANDLER',
+  /** The member left, failed or lost its connection before it replied. The handler may have run. */
+  'ERR_MEMBER_GONE',
 ] as const
 
 export type ErrorCode = (typeof errorCodes)[number]

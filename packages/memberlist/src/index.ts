@@ -24,13 +24,14 @@ export type { MemberlistEvent, MemberlistWarning, WarningCode } from './shell/ev
 export type { JoinOptions, JoinOutcome, JoinResult } from './shell/join/join.ts'
 export type { Member, MemberState, SuspicionSnapshot, VersionRange } from './shell/member.ts'
 export { Memberlist } from './shell/memberlist.ts'
+export type { Target } from './shell/messaging/target.ts'
+export type { LinkAnswer, LinkContent } from './shell/requests/answers.ts'
+export type { LinkHandler, LinkRequestContext } from './shell/requests/handlers.ts'
 export {
-  type LinkAnswer,
-  type LinkContent,
+  type LinkRequestOptions,
   MemberLinks,
   type MemberLinksOptions,
-} from './shell/messaging/member-links.ts'
-export type { Target } from './shell/messaging/target.ts'
+} from './shell/requests/member-links.ts'
 export type { MemberEnvironment } from './shell/setup/environment.ts'
 export type {
   AdvertiseOptions,

@@ -6,6 +6,7 @@ export const calls = /* @__PURE__ */ new Calls({
   'ClusterKeys.list': { options: { is: 'object|undefined', fields: { relayFactor: 'number', timeoutMs: 'number', signal: 'AbortSignal' } } },
   'ClusterKeys.remove': { key: 'Uint8Array', options: { is: 'object|undefined', fields: { relayFactor: 'number', timeoutMs: 'number', signal: 'AbortSignal' } } },
   'ClusterKeys.use': { key: 'Uint8Array', options: { is: 'object|undefined', fields: { relayFactor: 'number', timeoutMs: 'number', signal: 'AbortSignal' } } },
+  'Serf.close': {},
   'Serf.coordinate': { name: 'string|undefined' },
   'Serf.create': { options: shape1 },
   'Serf.events': { options: { is: 'object|undefined', fields: { signal: 'AbortSignal' } } },

@@ -84,6 +84,7 @@ export class SerfEmitter {
    * event type, and one for `saveKeys`.
    */
   private readonly printedAt = new Map<string, number>()
+  private readonly printedLosses = new Set<SerfWarning['code']>()
   private readonly queues = new Set<Readable>()
   private isClosed = false
 
@@ -94,6 +95,15 @@ export class SerfEmitter {
       }
       for (const queue of this.queues) offer(queue, event)
     })
+  }
+
+  /** Warns of lost user events. Without a listener, each code also goes to stderr once. */
+  lost(warning: SerfWarning): void {
+    const { code, text } = warning
+    this.emit(warning)
+    if (this.listeners.listenerCount('warning') > 0 || this.printedLosses.has(code)) return
+    this.printedLosses.add(code)
+    printWarning(`${code}: ${text}`)
   }
 
   iterate(signal: AbortSignal | undefined): AsyncIterableIterator<SerfEvent> {

@@ -68,7 +68,7 @@ export class Serf implements AsyncDisposable {
   private readonly engine: SerfEngine
   private readonly keyResponder: KeyResponder
   private readonly output = new SerfEmitter()
-  private readonly drops = new Drops((warning) => this.output.emit(warning))
+  private readonly drops = new Drops((warning) => this.output.lost(warning))
   private readonly reaper: NodeJS.Timeout
   /** A function for each running `wait`, which `shutdown` calls to end that wait early. */
   private readonly waits = new Set<() => void>()
@@ -316,6 +316,12 @@ export class Serf implements AsyncDisposable {
     this.output.close()
   }
 
+  /** Stops this member gracefully: it calls `leave`, ignores its errors, and calls `shutdown`. */
+  close(): Promise<void> {
+    return this[Symbol.asyncDispose]()
+  }
+
+  /** The same as `close`. `await using` calls it at the end of the block. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.leave().catch(() => undefined)
     await this.shutdown()

@@ -1,5 +1,5 @@
 import { type KeyValueStore, openGoExampleStore, openNativeStore } from '@hearsay/kv'
-import { openStorageWithProgress, searchMsOf } from '@hearsay/kv/internal'
+import { holdWarnings, openStorageWithProgress, searchMsOf } from '@hearsay/kv/internal'
 import { Inspector, plaintextWarning } from 'hearsay/internal'
 import { addressText } from '../configuration/address.ts'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
@@ -65,6 +65,7 @@ export async function withAgent(
       starting.loaded = share
     })
     closes.push(() => store[Symbol.asyncDispose]())
+    holdWarnings(store)
     store.on('dropped', new SetAside(data?.path, log).save)
     const keys = openKeys(configuration, data?.keyringPath, log)
     const warning = keys.keyring && plaintextWarning(configuration.settings)

@@ -81,6 +81,8 @@ export async function visit<Result>(
   const enter = async (): Promise<Visitor> => {
     const settings = clusterSettings({ logger: false }, environment)
     const list = await openMember(settings)
+    // The command reports problems in its own words, so the member must not print them too.
+    list.on('warning', () => {})
     closes.push(() => list.shutdown())
     closes.push(() => list.leave({ timeoutMs: leaveMs }).catch(() => undefined))
     const { cluster, node } = await connectCluster(list, { linkPort: 0, copiesState: false })

@@ -16,7 +16,7 @@ const EMPTY_REPLY = { form: BYTES, data: new Uint8Array() }
  * Connects a replica to a memberlist. The replica's messages travel as requests over `MemberLinks`.
  * The peer confirms each request with an empty reply, so that we never send faster than it can
  * read.
- * @param given the links to use. If undefined, this function opens new links
+ * @param given the links to use. If undefined, this function shares the member's links
  * @returns a function that disconnects the replica
  * @throws MemberlistError with the same codes as `MemberLinks.open`
  */

@@ -48,6 +48,11 @@ export async function deleteAbsent(
   return true
 }
 
+/** Keeps a store's warnings off stderr, for a caller that adds its listener later. */
+export function holdWarnings(store: KeyValueStore): void {
+  if (store instanceof BaseStore) store.listeners.printable.clear()
+}
+
 /**
  * The code that the native store and the Go example's store share: listing, watching, events,
  * waiting for the disk, `ready` and `close`.
@@ -66,6 +71,8 @@ export abstract class BaseStore implements AsyncDisposable {
   constructor(listeners: Listeners, saver: Pick<Saver<never>, 'refusal' | 'stored'>) {
     this.listeners = listeners
     this.saver = saver
+    // Opening can cause warnings, so give the caller a turn in which to add a listener.
+    setImmediate(() => listeners.printUndelivered())
   }
 
   get refusal(): KvError | undefined {
@@ -185,6 +192,7 @@ export abstract class BaseStore implements AsyncDisposable {
     await this.departure?.close()
     await this.stop()
     for (const watcher of [...this.watchers]) watcher.close()
+    this.listeners.printUndelivered()
   }
 
   protected get isClosed(): boolean {

@@ -6,6 +6,21 @@ import { ChangeLog, type ChangeWithoutCursor, type LazyPut } from './change-log.
 
 const WARNING_INTERVAL_MS = 60_000
 
+/** The warnings that mean a broken set-up or lost data. */
+const PRINTED: readonly KvWarning['code'][] = [
+  'clock',
+  'damaged',
+  'delete-ignored',
+  'deleted',
+  'forged',
+  'full',
+  'links-blocked',
+  'malformed',
+  'missed',
+  'storage',
+  'unsent',
+]
+
 type QueuedEvent = { [Name in KvEventName]: readonly [Name, KvEventMap[Name]] }[KvEventName]
 
 /**
@@ -17,6 +32,9 @@ export class Listeners {
   readonly changes: ChangeLog
   /** Receives the warnings about invalid arguments, and reports them as `bad-argument`. */
   readonly mistakes = { warn: (text: string): void => this.report({ code: 'bad-argument', text }) }
+  /** The warnings that will go to stderr, once each, if they occur while nobody listens. */
+  readonly printable = new Set(PRINTED)
+  private isPrinting = false
   /** When a listener's failure was last reported, by event name. */
   private readonly failedAt = new Map<KvEventName, number>()
   private readonly emitter = new EventEmitter().setMaxListeners(0)
@@ -44,11 +62,21 @@ export class Listeners {
 
   enqueue(...event: QueuedEvent): void {
     if (this.emitter.listenerCount(event[0]) === 0) {
-      if (event[0] === 'warning') this.undeliveredWarnings.set(event[1].code, event[1])
+      if (event[0] !== 'warning') return
+      this.undeliveredWarnings.set(event[1].code, event[1])
+      if (this.isPrinting) this.printUndelivered()
       return
     }
     if (this.queue.length === 0) queueMicrotask(() => this.flush())
     this.queue.push(event)
+  }
+
+  /** Prints the serious warnings that no listener has received, now and in future. */
+  printUndelivered(): void {
+    this.isPrinting = true
+    for (const { code, text } of this.undeliveredWarnings.values()) {
+      if (this.printable.delete(code)) printWarning(`${code}: ${text}`)
+    }
   }
 
   changed(added: ChangeWithoutCursor | LazyPut): void {

@@ -9,7 +9,9 @@ import { type SavedBy, SEED_INTERVAL_MS } from './join/seeds.ts'
 import type { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { Messages } from './messaging/messages.ts'
+import type { UnfinishedWork } from './messaging/unfinished.ts'
 import type { MemberlistNode } from './node.ts'
+import type { SharedLinks } from './requests/shared-links.ts'
 
 /**
  * The operations on a member that only hearsay's own packages need, reached as `list.internal`.
@@ -21,6 +23,12 @@ export interface MemberlistInternals {
    * object, so that reliable messages can use them.
    */
   readonly messages: Messages
+  /** The member's links. The first `MemberLinks.open` sets them, and `shutdown` closes them. */
+  links?: SharedLinks
+  /** The work that `leave` waits for. An application's fake of a member may lack it. */
+  readonly unfinished?: UnfinishedWork
+  /** Warns that a callback has failed. An application's fake of a member may lack it. */
+  callbackFailed?(what: string, error: unknown): void
   /** The sink for warnings about bad arguments. */
   readonly mistakes: { warn(text: string): void }
   /**
@@ -110,6 +118,8 @@ export function createInternals(
 ): MemberlistInternals {
   return {
     messages: new Messages(node),
+    unfinished: node.unfinished,
+    callbackFailed: (what, error) => node.warnings.callbackFailed(what, error),
     get mistakes() {
       return node.warnings.mistakes
     },

@@ -46,11 +46,12 @@ export class Leaving {
 
   /**
    * Runs `tasks` first. Then `lastTasks` and the queued broadcasts and messages get up to half of
-   * the remaining time. Finally, the leave is gossiped to the other members.
+   * the remaining time. Then the leave is gossiped, and running requests get the rest of the time.
    */
   private async leave(timeoutMs: number): Promise<void> {
     const { node, joiner, tasks, lastTasks } = this
     node.checkOpen()
+    const deadline = node.clock.now() + timeoutMs
     let spentMs = tasks.size > 0 ? await runTasks(node, tasks, timeoutMs * TASKS_SHARE) : 0
     this.hasLeft = true
     // If a join is still running, its peer may already list us although we do not list it yet. That
@@ -67,10 +68,13 @@ export class Leaving {
     const last: Promise<number>[] = []
     if (lastTasks.size > 0) last.push(runTasks(node, lastTasks, lastMs))
     if (node.flush.isNeeded) last.push(sendLastBroadcasts(node, lastMs))
-    const { backlog } = node.exchanges.userStreams
-    if (backlog.size > 0) last.push(runTasks(node, [() => Promise.allSettled(backlog)], lastMs))
+    const { messages, requests } = node.unfinished
+    if (messages.size > 0) last.push(runTasks(node, [() => messages.settled()], lastMs))
     if (last.length > 0) spentMs += Math.max(...(await Promise.all(last)))
     await sayGoodbye(node, timeoutMs, spentMs)
+    // Requests come last, because the others keep sending new ones until they learn of the leave.
+    if (requests.size === 0) return
+    await within(node.clock, deadline - node.clock.now(), requests.settled(), true)
   }
 }
 
@@ -127,6 +131,7 @@ async function sendLastBroadcasts(node: MemberlistNode, timeoutMs: number): Prom
       `This member leaves with ${queued} broadcasts still queued, ${unsent} of them never sent. ` +
       'Shutting down drops them. Give leave() more time, or await flush() before it.'
     warnings.warnNow({ type: 'warning', code: 'overload', text })
+    if (unsent > 0) warnings.printOnce('overload', text)
   }
   return Math.min(timeoutMs, clock.now() - startedAt)
 }

@@ -26,7 +26,7 @@ import {
 import { Joiner } from './join/joiner.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
-import { bytesOf, checkedAddress, nameOf, type Target } from './messaging/target.ts'
+import { bytesOf, checkedAddress, nameOf, type Target, unknownMember } from './messaging/target.ts'
 import { announce, updateOwnMeta } from './metadata.ts'
 import { MemberlistNode } from './node.ts'
 import { defaultMemberEnvironment, type MemberEnvironment } from './setup/environment.ts'
@@ -55,7 +55,7 @@ const LEAVE_TIMEOUT_MS = 5_000
  * ```ts
  * const list = await Memberlist.create({ bind: { host: '10.0.0.5' } })
  * list.on('join', ({ member }) => console.log(member.name))
- * process.once('SIGTERM', () => list[Symbol.asyncDispose]().finally(() => process.exit()))
+ * process.once('SIGTERM', () => list.close().finally(() => process.exit()))
  * await list.join(['10.0.0.1'])
  * ```
  *
@@ -354,8 +354,8 @@ export class Memberlist implements AsyncDisposable {
    * also gets its own connection if the link cannot be opened.
    *
    * A closed connection is no proof of delivery. A member with another label closes the connection
-   * too. So may a proxy, a process that is killed, or a process that stops while it uses TLS. If
-   * you must be sure, have the receiver answer.
+   * too. So may a proxy, or a process that is killed, has no file descriptors left, or stops while
+   * it uses TLS. If you must be sure, have the receiver answer.
    * @example
    * ```ts
    * await list.sendReliable('web-2', 'reload', { signal: AbortSignal.timeout(2_000) })
@@ -469,7 +469,8 @@ export class Memberlist implements AsyncDisposable {
    * the first. Go: `Leave`.
    *
    * The tasks of `beforeLeave` run first. Then queued broadcasts and messages get up to half of the
-   * remaining time. The warning `overload` says how many broadcasts are left after that.
+   * remaining time. The warning `overload` says how many broadcasts are left after that. Once the
+   * others are told, running requests and handlers of `MemberLinks` get the rest of the time.
    * @example
    * ```ts
    * await list.leave({ timeoutMs: 2_000 }).finally(() => list.shutdown())
@@ -489,7 +490,7 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Stops this member, and resolves when its sockets are closed. Unfinished calls fail with
+   * Stops this member, and resolves when its sockets and links are closed. Unfinished calls fail with
    * `ERR_CLOSED`. Call `leave` first, or the others report this member as failed. A second call
    * waits for the first. Go: `Shutdown`.
    */
@@ -499,9 +500,18 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Calls `leave`, waits up to 5 s for it and ignores its errors, and then calls `shutdown`. `await
-   * using` does this at the end of the block.
+   * Stops this member gracefully. It calls `leave`, waits up to 5 s for it and ignores its errors,
+   * and then calls `shutdown`. It is safe to call this twice.
+   * @example
+   * ```ts
+   * process.once('SIGTERM', () => list.close().finally(() => process.exit()))
+   * ```
    */
+  close(): Promise<void> {
+    return this[Symbol.asyncDispose]()
+  }
+
+  /** The same as `close`. `await using` calls it at the end of the block. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.stopped === undefined) {
       const left = this.leave().catch(() => undefined)
@@ -570,15 +580,13 @@ export class Memberlist implements AsyncDisposable {
 
   private async stop(): Promise<void> {
     this.joiner.close()
-    await this.node.close()
+    await Promise.all([this.node.close(), this.internal.links?.shutdown()])
   }
 
   private recordOf(name: string): NodeRecord {
     const member = this.node.engine.member(bytesFromText(name))
     if (member !== undefined) return member.record
-    throw new MemberlistError('ERR_UNKNOWN_MEMBER', `No member named "${name}" is known.`, {
-      data: { name },
-    })
+    throw unknownMember(name)
   }
 
   private endpointOf(to: Target): Endpoint | NodeRecord {

@@ -25,6 +25,7 @@ import { OwnAddress } from './join/own-address.ts'
 import { Roaming } from './join/roaming.ts'
 import { Flush } from './messaging/flush.ts'
 import { Tunnel } from './messaging/tunnel.ts'
+import { UnfinishedWork } from './messaging/unfinished.ts'
 import type { MemberEnvironment } from './setup/environment.ts'
 import { engineHooks } from './setup/hooks.ts'
 import { metadataWarning } from './setup/metadata-warning.ts'
@@ -78,6 +79,7 @@ export class MemberlistNode implements Effects, Parts {
   private readonly watches = new WatchConnections(this, (record) => !this.tunnel.hasRoute(record))
   readonly tunnel: Tunnel
   readonly flush: Flush
+  readonly unfinished = new UnfinishedWork()
   readonly ownAddress: OwnAddress
   readonly roaming: Roaming = new Roaming(this)
   readonly warnings: Warnings
@@ -373,6 +375,7 @@ export class MemberlistNode implements Effects, Parts {
       if (!isReached) this.exchanges.counters.blocked++
       const advice = ` ${name.text} answers over UDP. Is TCP port ${port} open in both directions?`
       this.warnings.warn('exchange-failed', isReached ? reason : reason + advice, host, port)
+      if (!isReached) this.warnings.printOnce('exchange-failed', reason + advice)
     }
   }
 
@@ -396,10 +399,9 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   private transportFailed(error: Error): void {
-    this.warnings.warn(
-      'exchange-failed',
-      `The transport broke: ${error.message} This member can no longer receive messages; restart it.`,
-    )
+    const text = `The transport broke: ${error.message} This member can no longer receive messages; restart it.`
+    this.warnings.warn('exchange-failed', text)
+    this.warnings.printOnce('exchange-failed', text)
   }
 }
 

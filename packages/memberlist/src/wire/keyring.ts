@@ -1,5 +1,6 @@
 import { createSecretKey, type KeyObject, timingSafeEqual } from 'node:crypto'
 import { MemberlistError } from '../errors.ts'
+import { keyBytes } from './secret-key.ts'
 import { copyBytes } from './span.ts'
 
 export type AesCipher = 'aes-128-gcm' | 'aes-192-gcm' | 'aes-256-gcm'
@@ -29,11 +30,15 @@ export class Keyring {
   private entries: readonly Entry[] = []
 
   /**
-   * @param keys the keys, each of 16, 24 or 32 bytes (AES-128, -192 or -256). They are copied.
+   * @param keys the keys, each of 16, 24 or 32 bytes (AES-128, -192 or -256), or their base64.
+   * They are copied.
    * @param primary the key to encrypt with, added if it is not in `keys`. Default: the first key.
-   * @throws MemberlistError ERR_KEY: a key has an invalid length
+   * @throws MemberlistError ERR_KEY: a key is invalid
    */
-  constructor(keys: readonly Uint8Array[] = [], primary: Uint8Array | undefined = keys[0]) {
+  constructor(
+    keys: readonly (Uint8Array | string)[] = [],
+    primary: Uint8Array | string | undefined = keys[0],
+  ) {
     if (primary !== undefined) this.add(primary)
     for (const key of keys) this.add(key)
   }
@@ -57,7 +62,7 @@ export class Keyring {
     return this.entries
   }
 
-  has(key: Uint8Array): boolean {
+  has(key: Uint8Array | string): boolean {
     return this.find(key) !== undefined
   }
 
@@ -66,10 +71,11 @@ export class Keyring {
    * the primary key.
    * @throws MemberlistError ERR_KEY: the key does not have 16, 24 or 32 bytes
    */
-  add(key: Uint8Array): void {
-    const cipher = cipherFor(key)
-    if (this.has(key)) return
-    const bytes = copyBytes(key)
+  add(key: Uint8Array | string): void {
+    const given = decoded(key)
+    const cipher = cipherFor(given)
+    if (this.has(given)) return
+    const bytes = copyBytes(given)
     this.entries = [...this.entries, { cipher, secret: createSecretKey(bytes), bytes }]
   }
 
@@ -77,7 +83,7 @@ export class Keyring {
    * Makes a key the primary key.
    * @throws MemberlistError ERR_KEY: the key is not in the keyring
    */
-  use(key: Uint8Array): void {
+  use(key: Uint8Array | string): void {
     const found = this.find(key)
     if (found === undefined) {
       throw new MemberlistError(
@@ -94,7 +100,7 @@ export class Keyring {
    * Removes a key. Does nothing if it is not there.
    * @throws MemberlistError ERR_KEY: it is the primary key
    */
-  remove(key: Uint8Array): void {
+  remove(key: Uint8Array | string): void {
     const found = this.find(key)
     if (found === undefined) return
     if (found === this.entries[0]) {
@@ -108,11 +114,17 @@ export class Keyring {
     this.entries = this.entries.filter((entry) => entry !== found)
   }
 
-  private find(key: Uint8Array): Entry | undefined {
+  private find(given: Uint8Array | string): Entry | undefined {
+    const key = decoded(given)
     return this.entries.find(
       (entry) => entry.bytes.length === key.length && timingSafeEqual(entry.bytes, key),
     )
   }
+}
+
+/** Objects pass unchanged, because bytes from another realm are no instance of `Uint8Array`. */
+function decoded(key: Uint8Array | string): Uint8Array {
+  return typeof key === 'object' && key !== null ? key : keyBytes(key, 'key')
 }
 
 function cipherFor(key: Uint8Array): AesCipher {
@@ -127,7 +139,7 @@ function cipherFor(key: Uint8Array): AesCipher {
       throw new MemberlistError(
         'ERR_KEY',
         `A key of ${key.length} bytes was given; AES takes 16, 24 or 32. ` +
-          'Generate one with `hearsay keygen`, and decode its base64 before passing it.',
+          'Generate one with `hearsay keygen`, and pass its base64 as a string.',
         { data: { length: key.length, expected: [16, 24, 32] } },
       )
   }

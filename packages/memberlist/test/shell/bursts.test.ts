@@ -71,10 +71,11 @@ describe('a burst of sendReliable messages', () => {
   })
 
   it.each([
-    [1, 1_000],
+    [0, 1_000],
+    [1, 5_000],
     [200, 5_000],
   ])(
-    'does not hold up leave(): with %i messages pending to a frozen peer, the sender leaves within %i ms',
+    'takes at most half the timeout of leave(): with %i messages pending to a frozen peer, the sender leaves within %i ms',
     async (count, ms) => {
       await using cluster = new VirtualCluster()
       const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })

@@ -1,5 +1,4 @@
-import { afterEach, describe, expect, it, vi } from 'vitest'
-import { realTimers } from '../../src/clock.ts'
+import { afterEach, describe, expect, it } from 'vitest'
 import { local, MemberLinks, Memberlist, type MemberlistOptions } from '../../src/index.ts'
 
 const text = (data: Uint8Array | undefined) => data && new TextDecoder().decode(data)
@@ -58,10 +57,10 @@ describe('MemberLinks', () => {
     const [a, b] = [await member('a'), await member('b')]
     const [fromA, atB] = [await linked(a), await linked(b)]
     const kept: Uint8Array[] = []
-    const uncaught: (() => void)[] = []
+    const warnings: string[] = []
+    b.on('warning', (warning) => warnings.push(`${warning.code}: ${warning.text}`))
     atB.answer('throws', ({ data }) => {
       kept.push(data)
-      vi.spyOn(realTimers, 'queueMicrotask').mockImplementationOnce((run) => uncaught.push(run))
       throw new Error('of the application')
     })
     await a.join([`127.0.0.1:${b.bound.port}`])
@@ -70,10 +69,9 @@ describe('MemberLinks', () => {
       ['throws', 'echo'].map((name) => fromA.ask('b', name, bytes('x'))),
     )
     await fromA.ask('b', 'echo', bytes('y'.repeat(1_000)))
-    vi.restoreAllMocks()
     expect(answers.map((each) => text(each?.data))).toEqual([undefined, 'a asked x'])
     expect(kept.map(text)).toEqual(['x'])
-    expect(uncaught[0]).toThrow('of the application')
+    expect(warnings.join()).toMatch(/callback-failed: .*of the application/)
   })
 
   it('carry large sendReliable messages, and deliver thousands of concurrent ones in order', {
@@ -125,14 +123,16 @@ describe('MemberLinks', () => {
   })
 
   it('use the gossip port + 1000, or another port if that is taken', async () => {
-    const a = await member('a')
+    const [a, b] = [await member('a'), await member('b')]
     const beside = a.bound.port + 1_000
     const first = await linked(a)
-    const second = await linked(a)
-    if (beside < 65_536) expect(first.port).toBe(beside)
-    expect(second.port).not.toBe(first.port)
-    await expect(MemberLinks.open(a, { port: first.port })).rejects.toMatchObject({
+    const { port } = first
+    if (beside < 65_536) expect(port).toBe(beside)
+    await expect(MemberLinks.open(b, { port })).rejects.toMatchObject({
       code: 'ERR_ADDRESS_IN_USE',
     })
+    await first.close()
+    await MemberLinks.open(b, { port })
+    expect((await linked(a)).port).not.toBe(port)
   })
 })

@@ -5,6 +5,7 @@ import {
   type MemberlistOptions,
   type Transport,
 } from '@hearsay/memberlist'
+import { printWarning } from '@hearsay/memberlist/internal'
 import { openTcpTransport, openTlsTransport } from '@hearsay/memberlist/transport'
 import { Serf } from '@hearsay/serf'
 import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
@@ -29,6 +30,8 @@ export async function openGossip(
   const options: MemberlistOptions = {
     ...settings,
     bind,
+    // The agent logs the member's events itself. Without a logger, they would also go to stderr.
+    logger: { debug() {}, info() {}, error() {}, warn: printMistake },
     // Memberlist uses `bind.port` for join addresses that have no port. Without it, memberlist
     // would use the port of our transport, which may have been chosen at random.
     ...(transport !== undefined && { transport, bind: { port: bind.port || defaultGossipPort } }),
@@ -61,4 +64,9 @@ async function openTransport({
       ? openTlsTransport({ ...options, tls })
       : openTcpTransport({ ...options, tls })
   })
+}
+
+/** Prints the warnings that point to a bug in the agent, with their stack. */
+function printMistake({ code, err }: { code?: string; err?: unknown }, text: string): void {
+  if (code === 'callback-failed' || code === 'bad-argument') printWarning(text, err)
 }

@@ -5,6 +5,7 @@ import { channels } from '../../diagnostics.ts'
 import { limits } from '../../limits.ts'
 import { printWarning, reasonOf } from '../../user-errors.ts'
 import { type RejectionReason, rejectionReasons } from '../../wire/rejection.ts'
+import type { StreamRejection } from '../../wire/stream-refusal.ts'
 import type { Logger } from '../setup/options.ts'
 import type { Events } from './emitter.ts'
 import type { MemberlistWarning, WarningCode } from './events.ts'
@@ -34,6 +35,19 @@ export const refusalSentences: Partial<Record<RejectionReason, string>> = {
 }
 
 /**
+ * The warnings that always mean a broken set-up. Other codes also occur in a healthy cluster, so the
+ * code that knows their cause decides whether to call `printOnce`.
+ */
+const ALWAYS_PRINTED: ReadonlySet<WarningCode> = new Set([
+  'address-not-allowed',
+  'links-blocked',
+  'links-crowded',
+  'name-taken',
+  'udp-blocked',
+  'version',
+])
+
+/**
  * Counts rejected network input, and warns the application about problems with peers and with its
  * own callbacks.
  *
@@ -54,6 +68,7 @@ export class Warnings {
   /** The delegate hooks that have already caused a warning about their return value. */
   private readonly faultyHooks = new Set<string>()
   private readonly warnedAt = new Map<string, number>()
+  private readonly printed = new Set<WarningCode>()
   private hasWarnedOfForeignStream = false
   private readonly clock: Clock
   private readonly member: string
@@ -75,6 +90,31 @@ export class Warnings {
     const sentence = refusalSentences[reason]
     if (sentence === undefined) return
     this.warn(reason, `${host} ${sentence}.`, host, port)
+  }
+
+  /**
+   * Like `rejected`, but also prints a wrong key or label. A packet is too little evidence for that,
+   * since a port scanner's probe can look encrypted. A real member opens a stream whenever it joins,
+   * or its packets go unanswered.
+   */
+  rejectedStream({ reason, otherLabel }: StreamRejection, host: string, port: number): void {
+    this.rejected(reason, host, port)
+    const sentence = refusalSentences[reason]
+    // One byte marks a label, so random bytes can look labelled. A real label is text.
+    const isNoise = /[\p{Cc}\uFFFD]/u.test(new TextDecoder().decode(otherLabel))
+    if (sentence === undefined || reason === 'overload' || isNoise) return
+    this.printOnce(reason, `${host} ${sentence}.`)
+  }
+
+  /**
+   * Prints a warning about a broken set-up or lost data, once for each code, unless the application
+   * has a logger or a listener.
+   */
+  printOnce(code: WarningCode, text: string): void {
+    const isHeard = Boolean(this.logger) || this.events.emitter.listenerCount('warning') > 0
+    if (isHeard || this.printed.has(code)) return
+    this.printed.add(code)
+    printWarning(`${code}: ${text}`)
   }
 
   /**
@@ -154,6 +194,7 @@ export class Warnings {
   warnNow(warning: MemberlistWarning): void {
     this.events.emit(warning)
     this.log(warning)
+    if (ALWAYS_PRINTED.has(warning.code)) this.printOnce(warning.code, warning.text)
   }
 
   /** Logs a warning, and returns whether a logger received it. pino expects the error in `err`. */

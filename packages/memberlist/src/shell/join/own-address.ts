@@ -98,6 +98,7 @@ export class OwnAddress {
       `${endpointText(peer.host, peer.port)} cannot reach it there. Set \`advertise\` ` +
       '(HEARSAY_ADVERTISE) to an address that the others can reach, or open that port in the firewall.'
     this.parts.warnings.warn('exchange-failed', this.problem, host, port)
+    this.parts.warnings.printOnce('exchange-failed', this.problem)
   }
 
   private mayChoose(): boolean {

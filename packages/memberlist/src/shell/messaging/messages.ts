@@ -29,7 +29,8 @@ export class Messages {
     this.node = node
   }
 
-  attach(links: LinkNode): void {
+  /** Sets the links for new messages. Without links, each message gets a stream. */
+  attach(links: LinkNode | undefined): void {
     this.links = links
   }
 
@@ -38,13 +39,14 @@ export class Messages {
   }
 
   /** Handles a link request if it carries a user message, and returns whether it did. */
-  take(request: IncomingRequest): boolean {
-    if (request.handler !== MESSAGE) return false
+  take(request: IncomingRequest, links = this.links): boolean {
+    // A member that was shut down emits no events, so it must not confirm the message.
+    if (request.handler !== MESSAGE || this.node.isClosed) return false
     const from = this.node.snapshots.byName(request.from)
     const { host, port } = from ?? { host: '', port: 0 }
     const bytes = Uint8Array.from(request.data)
     this.node.events.emit({ type: 'message', bytes, via: 'stream', from, host, port })
-    this.links?.respond(request, { outcome: 'value', form: 0, data: NOTHING })
+    links?.respond(request, { outcome: 'value', form: 0, data: NOTHING })
     return true
   }
 
@@ -60,15 +62,20 @@ export class Messages {
   }
 
   /** @throws MemberlistError as `Memberlist.sendReliable` */
-  async send(
+  send(
     to: Endpoint | NodeRecord,
     given: Uint8Array,
     signal: AbortSignal | undefined,
   ): Promise<void> {
     // Copy the message, because the caller may reuse its buffer while we wait for a connection.
-    const bytes = new Uint8Array(given)
-    // Do not await anything if there is no link. The message must be queued synchronously, so that
-    // a `leave` right after this call waits for it.
+    return this.node.unfinished.messages.track(this.deliver(to, new Uint8Array(given), signal))
+  }
+
+  private async deliver(
+    to: Endpoint | NodeRecord,
+    bytes: Uint8Array,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
     const hasLink = 'name' in to && this.links?.mayDeliver(to.name.text) === true
     const isSent = hasLink && (await this.sendByLink(to.name.text, bytes, signal))
     if (!isSent) await this.node.exchanges.sendUserMessage(to, bytes, signal)
@@ -88,6 +95,7 @@ export class Messages {
     this.dropped = 0
     this.warnAt = now + queueCheckIntervalMs
     this.node.warnings.warnNow({ type: 'warning', code: 'overload', text })
+    this.node.warnings.printOnce('overload', text)
   }
 
   /**
@@ -104,7 +112,9 @@ export class Messages {
     if (signal !== undefined && outcome === 'aborted') {
       throw abortedError(signal, `Sending to ${member}`)
     }
-    if (outcome !== 'lost') return outcome === 'value'
+    if (outcome === 'value') return true
+    this.node.checkOpen()
+    if (outcome !== 'lost') return false
     throw new MemberlistError(
       'ERR_UNREACHABLE',
       `The connection to ${member} broke before it confirmed the message. The message may or may not have arrived.`,

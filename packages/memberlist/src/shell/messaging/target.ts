@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { badSetting } from '../../config.ts'
+import { MemberlistError } from '../../errors.ts'
 import { endpointText } from '../../transport/address.ts'
 import { addressError, isDialable } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
@@ -11,6 +12,11 @@ export type Target = Member | string | Endpoint
 
 export function nameOf(to: Member | string): string {
   return typeof to === 'string' ? to : to.name
+}
+
+export function unknownMember(name: string): MemberlistError {
+  const text = `No member named "${name}" is known.`
+  return new MemberlistError('ERR_UNKNOWN_MEMBER', text, { data: { name } })
 }
 
 /**

@@ -146,8 +146,8 @@ export interface CreateOptions extends Optional<Settings> {
   /** Your hooks, for example to add state to a push/pull or to refuse a member. Default: none. */
   readonly delegate?: Delegate | undefined
   /**
-   * Receives the member's warnings. pino and `console` both fit. Default: none, so listen for the
-   * event `warning`.
+   * Receives the member's warnings. pino and `console` both fit. Default: none. Without a listener
+   * for `warning` either, mistakes, a broken set-up and lost data are reported on stderr.
    */
   readonly logger?: Logger | undefined
   /** Looks up the DNS names among the join addresses. Default: this machine's resolver. */

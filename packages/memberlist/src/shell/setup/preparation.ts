@@ -11,12 +11,12 @@ import type { Endpoint, Transport } from '../../transport/transport.ts'
 import { UdpTcpTransport } from '../../transport/udp-tcp.ts'
 import { Keyring } from '../../wire/keyring.ts'
 import { messageBudget, type PacketSecurity } from '../../wire/packet-security.ts'
+import { keyBytes } from '../../wire/secret-key.ts'
 import { copyBytes, EMPTY } from '../../wire/span.ts'
 import { SPEAKS_BYTES, type Speaks } from '../../wire/speaks.ts'
 import { bytesFromText } from '../../wire/text.ts'
 import { bytesOf } from '../messaging/target.ts'
 import type { BindOptions, CreateOptions } from './options.ts'
-import { keyBytes } from './secret-key.ts'
 
 /** The validated options, before any socket is opened. */
 interface Checked {

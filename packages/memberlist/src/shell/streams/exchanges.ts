@@ -88,7 +88,7 @@ export class Exchanges {
       if (limited.isEvicted) return
       if (error instanceof StreamRejection) {
         if (error.otherLabel !== undefined) this.rememberLabel(error.otherLabel)
-        this.parts.warnings.rejected(error.reason, host, port)
+        this.parts.warnings.rejectedStream(error, host, port)
         if (error.reason === 'unknown-type') this.parts.warnings.foreignStream(host, port)
         await this.sendRefusal(stream, error.reply)
       }
@@ -402,7 +402,7 @@ export class Exchanges {
   private explain(error: unknown, to: Endpoint): unknown {
     const peer = endpointText(to.host, to.port)
     if (error instanceof StreamRejection) {
-      this.parts.warnings.rejected(error.reason, to.host, to.port)
+      this.parts.warnings.rejectedStream(error, to.host, to.port)
       return answerRefused(error.reason, peer)
     }
     const isBroken = error instanceof MemberlistError && error.code === 'ERR_UNREACHABLE'

@@ -31,8 +31,6 @@ interface Peer {
  * cannot keep a stuck stream open.
  */
 export class UserStreams {
-  /** The unfinished messages that had to wait for their turn. */
-  readonly backlog = new Set<Promise<void>>()
   private readonly parts: Parts
   private readonly queues: PeerQueues
   /** The peers that have unfinished messages, by address. */
@@ -70,13 +68,11 @@ export class UserStreams {
       if (!isTurn) throw timeoutError(to, settings.tcpTimeoutMs)
       return this.deliver(encodeUserStream(payload, nameBytes), peer, attempt, signal)
     })
-    if (queued.queue.waiting.size > 0) this.backlog.add(sent)
     let hasArrived = false
     try {
       await sent
       hasArrived = true
     } finally {
-      this.backlog.delete(sent)
       queued.end(hasArrived)
       if (this.queues.sizeOf(address) === 0) this.peers.delete(address)
     }

@@ -1,0 +1,57 @@
+// The handlers and content of `MemberLinks.ask` and `MemberLinks.answer`.
+
+import { Buffer } from 'node:buffer'
+import { withInherited } from '../../arguments/copy.ts'
+import { kindOf } from '../../arguments/shape.ts'
+import { calls } from '../../calls.generated.ts'
+import { detached } from '../../context.ts'
+import { parseArray, toBytes } from '../../links/content.ts'
+import type { IncomingRequest, OutgoingResponse } from '../../links/requests/types.ts'
+import type { Memberlist } from '../memberlist.ts'
+import { threw } from './request-errors.ts'
+
+/** The content of a request or a response. */
+export interface LinkContent {
+  /** The format of `data`: 0 for a JSON array of one value, or 1 for raw bytes. */
+  readonly form: number
+  readonly data: Uint8Array
+}
+
+/** Handles a request from the member `from`. */
+export type LinkAnswer = (question: LinkContent, from: string) => LinkContent
+
+/** Runs a handler. Its failure also causes a warning, because `ask` hides the reason. */
+export function answerTo(
+  request: IncomingRequest,
+  answer: LinkAnswer,
+  list: Memberlist,
+): OutgoingResponse {
+  const { form, data } = toBytes(request)
+  const warn = (error: unknown): void =>
+    list.internal.callbackFailed?.(`The handler for "${request.handler}"`, error)
+  try {
+    const result = detached(() => answer({ form, data: Buffer.from(data) }, request.from))
+    if (result instanceof Promise) result.catch(warn)
+    const content = withInherited(result, ['form', 'data'])
+    return isSendable(content.data, 'MemberLinks.answer', list)
+      ? { outcome: 'value', ...content }
+      : threw('The handler did not return { form, data }.')
+  } catch (error) {
+    warn(error)
+    return threw(error)
+  }
+}
+
+/**
+ * Returns whether the data is bytes or one valid JSON value, and warns if it is neither. Text is
+ * batched into one JSON array with other requests, so invalid JSON would corrupt the whole batch.
+ */
+export function isSendable(data: unknown, call: string, list: Memberlist): boolean {
+  if (data instanceof Uint8Array || /array$/i.test(kindOf(data))) return true
+  if (typeof data === 'string' && parseArray(Buffer.from(`[${data}]`), 0, 1)) return true
+  calls.warn(
+    `${call}: Nothing was sent. The content must be { form: 1, data } with bytes as data, and must not be a promise.`,
+    list.internal.mistakes,
+  )
+  return false
+}

@@ -1,0 +1,114 @@
+import { Buffer } from 'node:buffer'
+import { kindOf } from '../../arguments/shape.ts'
+import { realTimers } from '../../clock.ts'
+import { detached } from '../../context.ts'
+import { MemberlistError } from '../../errors.ts'
+import { NO_BYTES, toBytes } from '../../links/content.ts'
+import { linkLimits } from '../../links/limits.ts'
+import type { IncomingRequest, OutgoingResponse } from '../../links/requests/types.ts'
+import type { Unfinished } from '../messaging/unfinished.ts'
+import { threw } from './request-errors.ts'
+
+/** The `form` of a payload of raw bytes. */
+export const RAW = 1
+
+/** What a handler learns about a request, besides its data. */
+export interface LinkRequestContext {
+  /** The name of the member that sent the request. */
+  readonly from: string
+  /** Fires when the caller stops waiting: it has timed out, aborted or lost the connection. */
+  readonly signal: AbortSignal
+}
+
+/** Handles a request. It returns a string, bytes or nothing, or a promise of one of these. */
+export type LinkHandler = (
+  bytes: Buffer,
+  context: LinkRequestContext,
+  // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not have a return statement
+) => Uint8Array | string | void | PromiseLike<Uint8Array | string | void>
+
+/** Responds to a request once, now or later. It never throws. */
+export type Serve = (
+  request: IncomingRequest,
+  respond: (response: OutgoingResponse) => void,
+) => void
+
+/**
+ * Serves requests with an application's handler. A call counts against the handler's limits until
+ * it returns, even if its caller has given up. Each handler has its own limits, so that one which
+ * hangs does not shut out the others.
+ */
+export function serveWith(handler: LinkHandler, unfinished: Unfinished): Serve {
+  const running = { calls: 0, bytes: 0 }
+  return (request, respond) => {
+    const { data } = toBytes(request)
+    const { length } = data
+    const { inFlightRequests, inFlightBytes } = linkLimits
+    if (running.calls >= inFlightRequests || running.bytes + length > inFlightBytes) {
+      respond({ outcome: 'overload', form: RAW, data: NO_BYTES })
+      return
+    }
+    running.calls++
+    running.bytes += length
+    const controller = new AbortController()
+    const context = {
+      from: request.from,
+      // Node creates the signal on first use, which costs more than the rest of a request.
+      get signal() {
+        return controller.signal
+      },
+    }
+    const awaited = new Promise<void>((resolve) => {
+      request.cancelled = () => {
+        // Defer the application's listeners, because the links may be in the middle of a call.
+        realTimers.queueMicrotask(() => controller.abort())
+        resolve()
+      }
+      void run(handler, Buffer.from(data), context).then((response) => {
+        running.calls--
+        running.bytes -= length
+        respond(response)
+        resolve()
+      })
+    })
+    void unfinished.track(awaited)
+  }
+}
+
+async function run(
+  handler: LinkHandler,
+  bytes: Buffer,
+  context: LinkRequestContext,
+): Promise<OutgoingResponse> {
+  // Yield first, so that a handler which closes the links already counts as unfinished work. It
+  // then also runs after the `message` events of earlier frames.
+  await Promise.resolve()
+  try {
+    const result = detached(() => handler(bytes, context))
+    // Copy bytes before any `await`, because the handler's next call may reuse its buffer.
+    const data = replyBytes(result instanceof Uint8Array ? result : await result)
+    return { outcome: 'value', form: RAW, data }
+  } catch (error) {
+    return threw(error)
+  }
+}
+
+function replyBytes(reply: unknown): Uint8Array {
+  if (reply === undefined || reply === null) return NO_BYTES
+  if (typeof reply !== 'string' && !(reply instanceof Uint8Array)) {
+    const text = `A handler must return a string, a Uint8Array or nothing, not ${kindOf(reply)}.`
+    throw new MemberlistError('ERR_CONFIG', text)
+  }
+  return payloadOf('A reply', reply)
+}
+
+/**
+ * Copies the data of a request or a reply into a buffer of its own.
+ * @throws MemberlistError ERR_TOO_LARGE
+ */
+export function payloadOf(what: string, given: Uint8Array | string): Uint8Array {
+  const data = { bytes: Buffer.byteLength(given), limit: linkLimits.requestBytes }
+  if (data.bytes <= data.limit) return Buffer.from(given)
+  const text = `${what} may have ${data.limit} bytes, not ${data.bytes}.`
+  throw new MemberlistError('ERR_TOO_LARGE', text, { data })
+}

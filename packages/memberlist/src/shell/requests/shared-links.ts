@@ -1,0 +1,172 @@
+import { systemClock, within } from '../../clock.ts'
+import { NO_BYTES } from '../../links/content.ts'
+import type { OutgoingRequest } from '../../links/requests/types.ts'
+import { OWN_HANDSHAKES } from '../../links/sockets/handshakes.ts'
+import { LinkNode, linkPorts } from '../../links/sockets/link-node.ts'
+import type { LinkSecurity } from '../../links/sockets/secrets.ts'
+import type { Optional } from '../../optional.ts'
+import type { Endpoint } from '../../transport/transport.ts'
+import type { Speaks } from '../../wire/speaks.ts'
+import type { MemberlistEvent } from '../events/events.ts'
+import type { Member } from '../member.ts'
+import type { Messages } from '../messaging/messages.ts'
+import { UnfinishedWork } from '../messaging/unfinished.ts'
+import type { Serve } from './handlers.ts'
+import { OwnRequests } from './own-requests.ts'
+
+/** How long closing waits for unfinished work, and then for the peers to read our `bye`. */
+const CLOSE_MS = 1_000
+
+/** The parts of a `Memberlist` that its links use. */
+interface Owner {
+  readonly local: Member
+  readonly members: readonly Member[]
+  readonly bound: Endpoint
+  readonly linkSecurity: LinkSecurity
+  readonly internal: {
+    readonly messages: Messages
+    readonly hasStopped: boolean
+    readonly unfinished?: UnfinishedWork
+  }
+  announce(speaks: Optional<Speaks>): void
+  on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
+  off(name: 'event', listener: (event: MemberlistEvent) => void): unknown
+}
+
+/** One opening of the links, represented by its handlers. */
+type User = ReadonlyMap<string, Serve>
+
+/**
+ * The one set of links of a member, which every `MemberLinks` shares. The port opens for the first
+ * user. It closes when the last user's work has ended, or when the member shuts down.
+ */
+export class SharedLinks {
+  readonly unfinished: UnfinishedWork
+  private readonly list: Owner
+  private readonly name: string
+  private readonly own: OwnRequests
+  /** The newest user comes first, so its handler wins if two have the same name. */
+  private users: User[] = []
+  /** How many closed users keep the port open for their unfinished work. */
+  private draining = 0
+  private node: LinkNode | undefined
+  private lastStep: Promise<unknown> = Promise.resolve()
+
+  constructor(list: Owner) {
+    this.list = list
+    this.name = list.local.name
+    this.unfinished = list.internal.unfinished ?? new UnfinishedWork()
+    this.own = new OwnRequests(this.name, this.serve)
+  }
+
+  /** Adds a user, and resolves with the port. `port` applies only if the links are not open yet. */
+  acquire(user: User, port: number | undefined): Promise<number> {
+    return this.inTurn(async () => {
+      const node = this.node ?? (await this.listen(port))
+      try {
+        this.list.announce({ links: { port: node.port, ...OWN_HANDSHAKES, isStuck: false } })
+      } catch (error) {
+        if (this.node === undefined) await node.close(CLOSE_MS)
+        throw error
+      }
+      if (this.node === undefined) this.list.on('event', this.onEvent)
+      this.node = node
+      this.users.unshift(user)
+      this.list.internal.messages.attach(node)
+      for (const member of this.list.members) this.update(member)
+      return node.port
+    })
+  }
+
+  has(user: User): boolean {
+    return this.users.includes(user)
+  }
+
+  /**
+   * Removes a user. If it was the last one, new messages take streams, and the port closes after
+   * the unfinished work. Work that outlasts `CLOSE_MS` goes on in the background.
+   */
+  async release(user: User): Promise<void> {
+    this.users = this.users.filter((each) => each !== user)
+    if (this.users.length > 0) return
+    this.list.internal.messages.attach(undefined)
+    this.draining++
+    const { messages, requests } = this.unfinished
+    const drained = Promise.all([messages.settled(), requests.settled()])
+    const closed = drained.then(() =>
+      this.inTurn(async () => {
+        if (--this.draining === 0 && this.users.length === 0) await this.closePort()
+      }),
+    )
+    if (await within(systemClock, CLOSE_MS, drained, true)) await closed
+  }
+
+  /** Closes the links for all users, and fails their unfinished work. */
+  shutdown(): Promise<void> {
+    this.users = []
+    return this.inTurn(() => this.closePort())
+  }
+
+  /** Like `LinkNode.request`, but the recipient may be this member. */
+  request(name: string, request: OutgoingRequest): (() => unknown) | undefined {
+    return name === this.name ? this.own.request(request) : this.node?.request(name, request)
+  }
+
+  /** Records whether, and where, a live member accepts links. */
+  update({ name, host, speaks, local }: Member): void {
+    if (local) return
+    const links = speaks?.links
+    if (links === undefined) this.node?.absent(name, false)
+    else this.node?.present(name, host, links.port, links)
+  }
+
+  /** Runs the steps that open and close the port one after another. */
+  private inTurn<Result>(step: () => Promise<Result>): Promise<Result> {
+    const result = this.lastStep.then(step)
+    this.lastStep = result.catch(() => undefined)
+    return result
+  }
+
+  private async listen(port: number | undefined): Promise<LinkNode> {
+    const { local, bound, linkSecurity, internal } = this.list
+    const node = await LinkNode.open({
+      name: local.name,
+      host: local.host,
+      hosts: [bound.host],
+      ports: linkPorts(port, bound.port),
+      security: linkSecurity,
+      requested: (request) => {
+        if (internal.messages.take(request, node)) return
+        this.serve(request, (response) => node.respond(request, response))
+      },
+      warn: (...given) => internal.messages.warn(...given),
+      // These links subscribe to no topics.
+      deliver: () => undefined,
+      gap: () => undefined,
+    })
+    return node
+  }
+
+  private async closePort(): Promise<void> {
+    const { list, node } = this
+    if (node === undefined) return
+    this.node = undefined
+    this.own.close()
+    list.off('event', this.onEvent)
+    if (!list.internal.hasStopped) list.announce({ links: undefined })
+    await node.close(CLOSE_MS)
+  }
+
+  private readonly serve: Serve = (request, respond) => {
+    const serve = this.users.find((user) => user.has(request.handler))?.get(request.handler)
+    if (serve === undefined) respond({ outcome: 'no-handler', form: 0, data: NO_BYTES })
+    else serve(request, respond)
+  }
+
+  private readonly onEvent = (event: MemberlistEvent): void => {
+    if (event.type === 'join' || event.type === 'update') this.update(event.member)
+    else if (event.type === 'fail' || event.type === 'leave') {
+      this.node?.absent(event.member.name, event.type === 'fail')
+    }
+  }
+}
