@@ -40,8 +40,11 @@ export async function attach(
     driver.heard(from, data)
     return EMPTY_REPLY
   })
-  driver.start(list.local.name, (member, data) =>
-    links.ask(member, MAP_HANDLER, { form: BYTES, data }),
+  driver.start(
+    list.local.name,
+    (member, data) => links.ask(member, MAP_HANDLER, { form: BYTES, data }),
+    // An application's fake of a member may lack this call.
+    (member) => list.internal.messages?.stalledMs?.(member) ?? Number.POSITIVE_INFINITY,
   )
   // Only members that announce a key/value store (`map`) become peers. Go programs, Serf and some
   // agents have no store.

@@ -34,6 +34,11 @@ export class Messages {
     this.links = links
   }
 
+  /** See `LinkNode.stalledMs`. A store asks here, because it may get only a wrapper of the links. */
+  stalledMs(member: string): number {
+    return this.links?.stalledMs(member) ?? Number.POSITIVE_INFINITY
+  }
+
   warn(code: LinkWarning, text: string, host?: string, port?: number): void {
     this.node.warnings.warn(code, text, host, port)
   }
