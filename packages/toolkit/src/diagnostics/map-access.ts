@@ -23,6 +23,8 @@ export interface MapAnswer {
   /** The entries, sorted by key. For a write, this is the key's previous entry. */
   readonly entries: readonly { readonly key: string; readonly value: unknown }[]
   readonly isTruncated: boolean
+  /** True if the request was to delete a missing key, and the delete was not recorded. */
+  readonly isIgnored?: boolean
   /**
    * The names of some maps that have keys. They are included if the requested map was empty,
    * because the operator may have misspelt its name.
@@ -144,7 +146,11 @@ export class MapAccess {
   ): Promise<MapAnswer> {
     const entries = map.has(key) ? [{ key, value: map.get(key) }] : []
     if (action === 'set') await map.set(key, value, ttlMs === undefined ? {} : { ttlMs })
-    else if (action === 'delete' && this.maps.admitsDelete(map.name, key)) await map.delete(key)
+    else if (action === 'delete') {
+      if (!this.maps.admitsDelete(map.name, key))
+        return { entries, isTruncated: false, isIgnored: true }
+      await map.delete(key)
+    }
     return { entries, isTruncated: false }
   }
 

@@ -1,6 +1,6 @@
 import { type EntryHead, KvError, kvLimits, type WriteOptions, type WriteResult } from '@hearsay/kv'
 import { deleteAbsent } from '@hearsay/kv/internal'
-import { deleteIgnoredHeader, deleteIgnoredText } from '../../../contract/ignored-delete.ts'
+import { ignoredDelete } from '../../../contract/ignored-delete.ts'
 import {
   type KvEntryJson,
   type KvListJson,
@@ -145,7 +145,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
               const text = `${unknownKey(key).message} The delete is replicating, but too few members confirmed it in time.`
               throw new HttpProblem('ERR_KV_UNKNOWN_KEY', text)
             })
-            if (!isRecorded) throw ignoredDelete(key)
+            if (!isRecorded) throw ignoredDelete('ERR_KV_UNKNOWN_KEY', unknownKey(key).message)
           }
           throw unknownKey(key)
         }
@@ -215,13 +215,6 @@ function writeOptions(agent: AgentServices, key: string, input: WriteInput): Opt
   if (timeout !== undefined) options.timeoutMs = timeout
   if (trace) options.trace = trace
   return options
-}
-
-function ignoredDelete(key: string): HttpProblem {
-  return new HttpProblem('ERR_KV_UNKNOWN_KEY', `${unknownKey(key).message} ${deleteIgnoredText}`, {
-    hint: 'Delete the key again in a moment, or at the agent that wrote it.',
-    headers: { [deleteIgnoredHeader]: 'true' },
-  })
 }
 
 function written(key: string, { version, existed, holders }: WriteResult): Reply {

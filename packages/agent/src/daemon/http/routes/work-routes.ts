@@ -2,6 +2,7 @@ import { kvLimits } from '@hearsay/kv'
 import type { Overview } from 'hearsay'
 import { type MapRequest, overviewLimits } from 'hearsay/internal'
 import type { z } from 'zod'
+import { ignoredDelete } from '../../../contract/ignored-delete.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
 import {
   keyQuery,
@@ -105,15 +106,16 @@ function mapRoutes(inspector: AgentServices['inspector']): Route[] {
   }
   const existing = async (input: KeyInput, action: 'get' | 'delete') => {
     const key = keyOf(input)
-    const { entries, otherMaps } = await ask(input, { action, key })
+    const { entries, isIgnored, otherMaps } = await ask(input, { action, key })
     const [entry] = entries
     if (entry !== undefined) return entry
     const map = JSON.stringify(input.parameters['map'])
+    const text = `The map ${map} has no key ${JSON.stringify(key)}.`
+    if (isIgnored === true) throw ignoredDelete('ERR_NOT_FOUND', text)
     if (otherMaps !== undefined) {
       const hint = otherMapsText(otherMaps)
       throw new HttpProblem('ERR_NOT_FOUND', `The map ${map} has no keys.`, { hint })
     }
-    const text = `The map ${map} has no key ${JSON.stringify(key)}.`
     const hint = 'GET /v1/maps/{map} (hearsay map list) lists its keys.'
     throw new HttpProblem('ERR_NOT_FOUND', text, { hint })
   }
