@@ -6,8 +6,8 @@ import { NativeStore } from './native-store.ts'
 /** What a starting agent needs to know about its store, beyond the public interface. */
 export interface CopyView {
   progress(): CopyProgress
-  /** Whether the store has read enough of its peers' clocks to compute expiry times. */
-  isClockChecked(): boolean
+  /** Whether the store has read enough clocks to compute expiry times, given this many peers. */
+  isClockChecked(peers: number): boolean
   /** Gives up on the keys of a member that went away. Returns whether they were awaited. */
   dismiss(member: string): boolean
 }
@@ -21,10 +21,10 @@ export function copyViewOf(store: KeyValueStore): CopyView {
     }
   }
   const { driver } = store
-  const { clock, peers, sources } = driver.replica
+  const { clock, sources } = driver.replica
   return {
     progress: () => store.copyProgress(),
-    isClockChecked: () => clock.isChecked(driver.instant(), peers.all.length),
+    isClockChecked: (peers) => clock.isChecked(driver.instant(), peers),
     dismiss: (member) => sources.dismiss(member),
   }
 }

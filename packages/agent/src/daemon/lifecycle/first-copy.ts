@@ -42,7 +42,8 @@ export class FirstCopy implements Disposable {
   isSettled = true
   phase: CopyPhase = 'alone'
   private machine = new CopyMachine(0)
-  private awaitsClocks = false
+  /** True until other clocks have confirmed or outvoted ours, but for `firstCopyMs` at most. */
+  private isClockInDoubt = false
   private awaitsSearch = false
   private readonly store: KeyValueStore
   private readonly view: CopyView
@@ -74,7 +75,7 @@ export class FirstCopy implements Disposable {
     // An agent saves its peers beside its keys. So an agent that has keys, and no address to join,
     // has no cluster to wait for.
     this.machine = new CopyMachine(this.beganEmpty || this.search.isJoining ? searchMs : 0)
-    this.awaitsClocks = true
+    this.isClockInDoubt = true
     this.update()
   }
 
@@ -90,7 +91,7 @@ export class FirstCopy implements Disposable {
 
   /** Whether no request will ever have to wait or be marked again. */
   get isOver(): boolean {
-    return this.isSettled && !this.awaitsClocks && this.state === 'complete'
+    return this.isSettled && !this.isClockInDoubt && this.state === 'complete'
   }
 
   /** The members that went away during the copy, with keys that no peer has. */
@@ -106,7 +107,7 @@ export class FirstCopy implements Disposable {
   }
 
   holds(kind: RequestKind): boolean {
-    if (kind === 'expiry') return this.awaitsClocks
+    if (kind === 'expiry') return this.isClockInDoubt && this.expectsClocks
     if (kind === 'absence' && this.awaitsSearch) return true
     return this.state === 'awaited' || (this.state === 'stored' && kind !== 'read')
   }
@@ -129,10 +130,10 @@ export class FirstCopy implements Disposable {
     clearTimeout(this.timer)
     const isLate = performance.now() >= this.waitsUntil
     if (!this.isSettled) this.followCopy(isLate)
-    this.awaitsClocks &&= !isLate && (this.isJoiningAlone || !this.view.isClockChecked())
+    this.isClockInDoubt &&= !isLate && !this.view.isClockChecked(Infinity)
     this.release()
-    if (this.isSettled && !this.awaitsClocks) return
-    const isHolding = this.holds('absence') || this.awaitsClocks
+    if (this.isSettled && !this.isClockInDoubt) return
+    const isHolding = this.holds('absence') || this.holds('expiry')
     this.timer = setTimeout(this.update, isHolding ? POLL_MS : LATE_POLL_MS).unref()
   };
 
@@ -141,12 +142,13 @@ export class FirstCopy implements Disposable {
     this.isSettled = true
     if (this.holds('absence')) this.state = 'incomplete'
     this.awaitsSearch = false
-    this.awaitsClocks = false
+    this.isClockInDoubt = false
     this.release()
   }
 
-  private get isJoiningAlone(): boolean {
-    return this.search.isJoining && this.store.stats().peers === 0
+  /** Whether a peer's clock is still to be read. A running join may bring any number of peers. */
+  private get expectsClocks(): boolean {
+    return !this.view.isClockChecked(this.search.isJoining ? Infinity : this.store.stats().peers)
   }
 
   private followCopy(isLate: boolean): void {
@@ -155,7 +157,7 @@ export class FirstCopy implements Disposable {
     const phase = this.machine.update(now, this.view.progress(), this.search.isJoining)
     this.phase = phase
     this.awaitsSearch = phase === 'searching' || (phase === 'joining' && !isLate)
-    if (phase === 'copying' || this.isJoiningAlone || this.expectsCallers) {
+    if (phase === 'copying' || (peers === 0 && this.search.isJoining) || this.expectsCallers) {
       const servesStored = peers === 0 && !this.beganEmpty && now >= this.graceUntil
       // Stop delaying requests once the time is up, or if the store is full and so cannot catch up.
       if (isLate || full) this.state = 'incomplete'
