@@ -10,6 +10,7 @@
 //              history is false, and only the count of missed writes has saved the key.
 //   behind     Under a memory limit, a member takes each value that is no larger than the one that it
 //              replaces. It also catches up with its peers, or says that it is full.
+//   early      A member that starts empty has its sources' keys when it says so. See first-copies.ts.
 //   start      A store opens on a disk that works, whatever is on it.
 //   unequal    Once the faults have ended, all members read the same. With `lost` and `returned`,
 //              this spreads what one member kept, or saw deleted, to all. Without memory limits, the
@@ -59,6 +60,7 @@ export interface Violation {
     | 'order'
     | 'doubted'
     | 'behind'
+    | 'early'
     | 'start'
     | 'unequal'
   readonly text: string
@@ -344,7 +346,7 @@ export class Checker {
     return this.members.map(({ process }) => textOf(process?.store?.read(key)))
   }
 
-  private report(kind: Violation['kind'], text: string): void {
+  report(kind: Violation['kind'], text: string): void {
     this.world.log(`VIOLATION ${kind}: ${text}`)
     this.violations.push({ kind, text })
   }

@@ -1,6 +1,7 @@
 import { Checker } from './checker.ts'
 import { rewriteInFormat1 } from './disk/format-1.ts'
-import { Member, MemberProcess } from './member.ts'
+import { FirstCopies } from './first-copies.ts'
+import { Member, MemberProcess, named } from './member.ts'
 import { Network } from './network.ts'
 import type { ClientWrite, Start, Stop } from './plan.ts'
 import { openStore } from './stores.ts'
@@ -14,17 +15,22 @@ export class Cluster {
   readonly members: readonly Member[]
   readonly checker: Checker
   readonly network: Network
+  private readonly copies: FirstCopies
   private processes = 0
 
   constructor(world: World) {
     this.world = world
     this.members = world.plan.kinds.map((_, index) => new Member(world, index))
     this.checker = new Checker(world, this.members)
+    this.copies = new FirstCopies(this.members, (text) => this.checker.report('early', text))
     this.network = new Network(world, this.members, this.checker)
   }
 
   run(ms: number): Promise<void> {
-    return this.world.scheduler.run(ms, () => this.checker.afterStep())
+    return this.world.scheduler.run(ms, () => {
+      this.checker.afterStep()
+      this.copies.afterStep()
+    })
   }
 
   start(member: Member, start: Start): void {
@@ -47,9 +53,11 @@ export class Cluster {
         const how = member.random.pick(['kill', 'power loss'] as const)
         this.stop(member, { how, at: { event: 'disk', count: diesAt[0] }, back: again })
       }
-      process.store = await openStore(world.builds[version], process, (to, bytes) =>
-        this.network.send(process, to, bytes),
-      )
+      process.store = await openStore(world.builds[version], process, (to, bytes) => {
+        this.copies.sent(process, named(this.members, to), bytes)
+        return this.network.send(process, to, bytes)
+      })
+      this.copies.started(process)
       this.network.started(member, isNoticed)
     }
     process.after(0, () => {
@@ -93,6 +101,7 @@ export class Cluster {
     process?.after(0, () => {
       const { store } = process
       if (store === undefined || store.driver.isClosed) return
+      this.copies.written(write)
       this.checker.write(process, write, (value) => store.write(write, value))
     })
   }

@@ -58,7 +58,7 @@ export class CopySources {
     if (peer.isCopied) return
     const before = this.offers.get(peer)
     // A member can restart, and lose its keys, before gossip notices that it was gone.
-    if (before !== undefined && before.originId !== originId) this.gone(peer)
+    if (before !== undefined && before.originId !== originId) this.interrupted(peer)
     const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
     this.offers.set(peer, { originId, history, leaves: [...leaves], announced })
   }
@@ -68,7 +68,8 @@ export class CopySources {
     if (this.state.entries.get(key) === undefined) this.offers.get(peer)?.announced.set(leaf, key)
   }
 
-  gone(peer: ReplicaPeer): void {
+  /** Records that the copy from this peer has ended without a complete comparison. */
+  interrupted(peer: ReplicaPeer): void {
     const { name, isCopied, sum = 0 } = peer
     const offer = this.offers.get(peer)
     this.offers.delete(peer)

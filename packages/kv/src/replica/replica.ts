@@ -135,7 +135,7 @@ export class Replica {
     const peer = this.peers.get(name)
     if (peer === undefined) return
     this.peers.remove(name)
-    this.sources.gone(peer)
+    this.sources.interrupted(peer)
     this.comparisons.abandon(peer)
     this.handovers.get(peer)?.end(false)
   }

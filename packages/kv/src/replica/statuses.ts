@@ -90,6 +90,9 @@ export class Statuses {
         const isHistoryNews = status.historySum !== state.history.sum
         if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
       }
+      // Equal checksums do not show that a copy has finished: the peer may have restarted empty in
+      // the middle of it, and copied our part. `caughtUp` checks what the peer had offered.
+      this.core.sources.interrupted(peer)
       // Set `isCaughtUpWith` only after calling `begin`. While the flag is false, `begin` may start
       // right after a comparison with another peer. A new member needs this peer's history at once,
       // because the peer may be about to leave.

@@ -40,17 +40,17 @@ interface Store {
 export class Readiness {
   private readonly list: Memberlist
   private readonly store: Store
-  private readonly machine: CopyMachine
+  private machine: CopyMachine | undefined
 
   constructor(list: Memberlist, store: Store) {
     this.list = list
     this.store = store
-    this.machine = new CopyMachine(searchMsOf(list))
   }
 
   async wait({ timeoutMs = DEFAULT_TIMEOUT_MS, signal }: ReadyOptions): Promise<ReadyResult> {
     checkRange('timeoutMs', timeoutMs, 0, Number.MAX_SAFE_INTEGER)
     const deadline = performance.now() + timeoutMs
+    this.machine ??= new CopyMachine(searchMsOf(this.list))
     for (;;) {
       this.checkRunning(signal)
       const progress = this.store.progress()

@@ -172,3 +172,25 @@ it('a key can still be overwritten after it was written by a member whose clock 
   world.run(5 * SECOND)
   expect(nodes.map((node) => node.read('k'))).toEqual(['next', 'next'])
 })
+
+it('edits and deletes stay if all members boot in 1970, and one has missed them', () => {
+  const { world, nodes } = cluster(3)
+  const [writer, , stale] = nodes
+  writer.write('expired', text('v'), SECOND)
+  for (const key of ['edited', 'deleted']) writer.write(key, text('old'))
+  world.run(3 * SECOND)
+  stale.crash()
+  writer.write('edited', text('new'))
+  writer.write('deleted', undefined)
+  world.run(SECOND)
+  for (const node of nodes) node.crash()
+  for (const node of nodes) {
+    node.clockOffsetMs = 60 * SECOND - world.wallMs + world.now
+    node.restart()
+    world.run(2 * SECOND)
+  }
+  for (const node of nodes) node.clockOffsetMs = 0
+  world.run(40 * SECOND)
+  expect(nodes.map((node) => node.read('edited'))).toEqual(['new', 'new', 'new'])
+  expect(nodes.filter((node) => node.read('deleted') !== undefined).length).toBe(0)
+})

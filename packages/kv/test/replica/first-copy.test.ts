@@ -1,0 +1,119 @@
+// @module-tag simulation
+// What must hold, for members that start empty beside a member with the keys:
+// - Neither says that it has the cluster's keys while it lacks one of them.
+// - Each says so in the end, if a running member has the keys.
+import { describe, expect, it } from 'vitest'
+import { CopyMachine } from '../../src/replica/copy-machine.ts'
+import { leafOf } from '../../src/replica/write.ts'
+import { World } from '../world.ts'
+
+const SEARCH_MS = 6_000
+const seeds = Array.from({ length: process.env.CHECK_ALL ? 100 : 8 }, (_, index) => index + 1)
+const keysOf = (seed, length) => Array.from({ length }, (_, index) => `${seed}/${index}`)
+const isYes = (phase) => phase === 'copied' || phase === 'alone'
+
+/** Starts `holders` members with the keys, and returns two more that are stopped and have no disk. */
+function scene(seed, { holders = 1, keys = keysOf(seed, 80), bytes = () => 50_000 } = {}) {
+  const world = new World(seed, { maxBytes: 2 ** 26, tombstoneLifeMs: 86_400_000 })
+  const nodes = world.cluster(holders + 2, (index) => index < holders)
+  const [source] = nodes
+  const newcomers = nodes.slice(holders)
+  for (const node of newcomers) node.crash()
+  world.run(1_100)
+  const count = keys.length
+  for (const [index, key] of keys.entries()) source.write(key, new Uint8Array(bytes(index)))
+  world.run(SEARCH_MS + 1_000)
+  world.network.change({ delayMs: [8, 10] })
+  const held = (node) => keys.filter((key) => node.replica.state.entries.get(key)).length
+  const machines = newcomers.map(() => new CopyMachine(SEARCH_MS))
+
+  /** Lets time pass, fails at a yes that comes too early, and returns the newcomers' phases. */
+  function watch(ms, act = () => {}) {
+    let phases = []
+    for (let left = ms; left > 0; left -= 20) {
+      act()
+      world.run(20)
+      phases = newcomers.map((node, index) => {
+        const progress = node.replica.copyProgress(node.instant)
+        const phase = machines[index].update(world.now, progress, false)
+        if (isYes(phase)) expect(held(node)).toBe(count)
+        return phase
+      })
+    }
+    return phases
+  }
+
+  function crashDuringCopy() {
+    for (const node of newcomers) node.restart()
+    while (newcomers.some((node) => held(node) === 0)) world.run(1)
+    source.crash()
+  }
+
+  return { world, source, newcomers, held, watch, crashDuringCopy }
+}
+
+describe.each(seeds)('With the random seed %i, two members that start empty', (seed) => {
+  it('wait for a late call of the cluster, even if both write and one clock is behind', () => {
+    const { world, source, newcomers, watch } = scene(seed, { bytes: () => 1 })
+    newcomers[0].clockOffsetMs = -world.random(2) * 60_000
+    source.crash()
+    for (const node of newcomers) node.restart()
+    const write = () => newcomers[world.random(2)].write(`new/${world.now}`, new Uint8Array(1))
+    watch(200, write)
+    watch(world.random(5_500))
+    source.restart()
+    expect(watch(7_000)).toEqual(['copied', 'copied'])
+  })
+
+  it('wait for their only source if it crashes during the copy, until it returns', () => {
+    const { world, source, newcomers, watch, crashDuringCopy } = scene(seed)
+    crashDuringCopy()
+    newcomers[world.random(2)].write('new', new Uint8Array(1))
+    expect(watch(8_000)).toEqual(['interrupted', 'interrupted'])
+    source.restart()
+    expect(watch(3_000)).toEqual(['copied', 'copied'])
+  })
+
+  it('finish their copy at another member if a source crashes while keys are overwritten', () => {
+    const { world, source, watch, crashDuringCopy } = scene(seed, { holders: 2 })
+    const overwrite = (node) => node.write(`${seed}/${world.random(9)}`, new Uint8Array(1))
+    for (let count = 0; count < 20; count++) overwrite(source)
+    crashDuringCopy()
+    expect(watch(5_000, () => overwrite(world.nodes[1]))).toEqual(['copied', 'copied'])
+  })
+})
+
+describe('Two members that have lost their only source keep waiting', () => {
+  it.each([
+    ['after its failure was noticed', 2_000],
+    ['before its failure is noticed', 20],
+  ])('if it returns without its data %s', (_, awayMs) => {
+    const { source, watch, crashDuringCopy } = scene(1)
+    crashDuringCopy()
+    watch(awayMs)
+    source.disk.entries.clear()
+    source.disk.meta.clear()
+    source.replica = source.open()
+    source.start()
+    expect(watch(8_000)).toEqual(['interrupted', 'interrupted'])
+  })
+
+  it('if only large values are missing, whose leaves have other keys', () => {
+    const keys = keysOf(1, 60_000).filter((key) => leafOf(key) === 0)
+    const bytes = (index) => (index === 0 ? 1 : 1_000_000)
+    const { watch, crashDuringCopy } = scene(1, { keys, bytes })
+    crashDuringCopy()
+    expect(watch(8_000)).toEqual(['interrupted', 'interrupted'])
+  })
+
+  it('if new writes fill every leaf', () => {
+    const { newcomers, watch, crashDuringCopy } = scene(1)
+    crashDuringCopy()
+    watch(4_000)
+    const { entries } = newcomers[0].replica.state
+    for (let key = 0; key < 50_000; key++) {
+      if (entries.leafSum(leafOf(`${key}`)) === 0) newcomers[0].write(`${key}`, new Uint8Array(1))
+    }
+    expect(watch(6_000)).toEqual(['interrupted', 'interrupted'])
+  })
+})
