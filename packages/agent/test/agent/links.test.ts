@@ -7,13 +7,15 @@ async function agentOf(name: string, key?: Uint8Array) {
   const keyring = key === undefined ? {} : { keyring: new Keyring([key]) }
   const bind = { host: '127.0.0.1', port: 0 }
   const list = await Memberlist.create({ ...local(), ...keyring, name, bind, label: 'shop' })
-  const { cluster, node } = await connectCluster(list)
+  const warnings: string[] = []
+  const logger = { debug() {}, info() {}, error() {}, warn: (text) => warnings.push(text) }
+  const { cluster, node } = await connectCluster(list, { logger })
   const links = peersOf(list, node)
   onTestFinished(async () => {
     await cluster.leave()
     await list.shutdown()
   })
-  return { links, list, address: `127.0.0.1:${list.bound.port}` }
+  return { links, list, warnings, address: `127.0.0.1:${list.bound.port}` }
 }
 
 async function until(isTrue: () => boolean): Promise<void> {
@@ -33,4 +35,13 @@ describe.each([
     expect(await a.links.ask('b', 'what-nobody-answers', 1, 30_000)).toBeUndefined()
     expect(await a.links.ask('nobody', 'double', 1, 30_000)).toBeUndefined()
   })
+})
+
+test('An agent logs a request that is too large to send, but not one that gets no answer', async () => {
+  const [a, b] = await Promise.all([agentOf('a'), agentOf('b')])
+  await a.list.join([b.address])
+  await until(() => a.links.names.includes('b'))
+  await a.links.ask('b', 'unhandled', 1, 30_000)
+  await a.links.ask('b', 'large', new Uint8Array(17 * 1_048_576), 30_000)
+  expect(a.warnings).toEqual([expect.stringMatching(/request large to b failed.* not 17825792/)])
 })

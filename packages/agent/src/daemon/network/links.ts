@@ -1,5 +1,6 @@
 import type { StoreLinks } from '@hearsay/kv'
 import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import {
   bytes,
   type Check,
@@ -8,7 +9,9 @@ import {
   connectCluster,
   isVisitor,
 } from 'hearsay/internal'
+import { reasonOf, systemCode } from '../../failure.ts'
 import type { Log } from '../logging/log.ts'
+import { rateLimited } from '../logging/rate-limited.ts'
 
 /** The part of `Cluster` that the agent uses. Tests pass a fake. */
 export type AgentCluster = Pick<Cluster, 'ask' | 'members' | 'owner' | 'self' | 'stats' | 'topic'>
@@ -27,7 +30,7 @@ export interface Peers {
   readonly names: readonly string[]
   /**
    * Sends a request to a member. It never rejects: if the request fails or times out, it resolves
-   * with undefined.
+   * with undefined. The reply to a request of bytes must be bytes too.
    */
   ask(member: string, requestName: string, data: unknown, timeoutMs: number): Promise<unknown>
   answer<Data>(
@@ -71,21 +74,44 @@ export async function openCluster(
   }
 }
 
-export function peersOf(list: Memberlist, { requests }: Pick<ClusterNode, 'requests'>): Peers {
+const BYTES = 1
+
+/**
+ * The errors of a request whose data cannot be sent. Unlike a missing answer, they recur at every
+ * retry and show up nowhere else, so we log them.
+ */
+const unsendableCodes: readonly unknown[] = ['ERR_TOO_LARGE', 'ERR_DATA']
+
+export function peersOf(
+  list: Memberlist,
+  { requests, logger }: Pick<ClusterNode, 'requests' | 'logger'>,
+): Peers {
+  const warn = rateLimited((text) => logger.warn(text))
+  const send: Peers['ask'] = (member, handler, data, timeoutMs) => {
+    if (!(data instanceof Uint8Array)) return requests.request(member, handler, data, { timeoutMs })
+    // Only `requestBytes` leaves room for the store's header on a value of the maximum size.
+    return new Promise((resolve) => {
+      const request = { handler, key: undefined, timeoutMs, form: BYTES, data }
+      requests.requestBytes(member, request, (result) =>
+        resolve(result.outcome === 'value' ? Uint8Array.from(result.data) : undefined),
+      )
+    })
+  }
   return {
     get names() {
       const others = list.members.filter(({ local, speaks }) => !local && speaks?.links)
       return others.flatMap(({ name }) => (isVisitor(name) ? [] : name))
     },
     ask: (member, name, data, timeoutMs) =>
-      requests.request(member, name, data ?? null, { timeoutMs }).catch(() => undefined),
+      send(member, name, data ?? null, timeoutMs).catch((error: unknown) => {
+        if (!unsendableCodes.includes(systemCode(error))) return
+        warn(`The request ${name} to ${member} failed. ${reasonOf(error)}`)
+      }),
     answer: (requestName, accepts, answer) => {
       requests.handle(requestName, accepts, (data, { from }) => answer(data, from) ?? null)
     },
   }
 }
-
-const BYTES = 1
 
 /** Adapts `Peers` to the key/value store, which sends its replication messages as requests. */
 export function storeLinks(peers: Peers): StoreLinks {
@@ -93,7 +119,7 @@ export function storeLinks(peers: Peers): StoreLinks {
     answer: (name, answer) => {
       peers.answer(name, bytes, (data, from) => answer({ form: BYTES, data }, from).data)
     },
-    ask: async (member, name, { data }, timeoutMs = Number.POSITIVE_INFINITY) => {
+    ask: async (member, name, { data }, timeoutMs = LONGEST_TIMEOUT_MS) => {
       const answer = await peers.ask(member, name, data, timeoutMs)
       return answer instanceof Uint8Array ? { form: BYTES, data: answer } : undefined
     },
