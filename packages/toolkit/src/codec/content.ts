@@ -35,7 +35,8 @@ export function asReceived({ form, data }: OutgoingContent): Content {
 }
 
 function checked(content: OutgoingContent): OutgoingContent {
-  const { length } = content.data
+  // The array brackets around a JSON value do not count towards its size.
+  const length = content.data.length - (content.form === JSON_VALUES ? 2 : 0)
   if (length <= linkLimits.requestBytes) return content
   throw new HearsayError(
     'ERR_TOO_LARGE',
