@@ -33,7 +33,8 @@ export function start(program: URL, name: string, options: StartOptions = {}): C
     stdio: ['ignore', 'ignore', 'inherit'],
   })
   running.add(child)
-  // The example would wait for this process for ever. A signal is no failure: examples send them.
+  // Exit if a child fails, or the example would wait forever. A signal is not a failure, because
+  // the examples kill processes on purpose.
   child.once('exit', async (code) => {
     if (code === null || code === 0 || child.killed) return
     console.error(`${name} failed with the exit code ${code}, so the example ends.`)

@@ -1,18 +1,18 @@
-// What the examples share: --help, and one line instead of a stack trace for a user's mistake.
+// Shared by all examples: --help, and a one-line error instead of a stack trace for bad input.
 import { once } from 'node:events'
 import type { AddressInfo, Server } from 'node:net'
 import { type ParseArgsConfig, parseArgs } from 'node:util'
 
 type Options = NonNullable<ParseArgsConfig['options']>
 
-/** With `--once`, an example that would go on after its show ends instead. */
+/** With `--once`, an example exits after its demonstration instead of running on. */
 const common = { help: { type: 'boolean', short: 'h' }, once: { type: 'boolean' } } as const
 
 type Given<Own extends Options> = ReturnType<
   typeof parseArgs<{ options: Own & typeof common }>
 >['values']
 
-/** Ends the process after `--help`, and after an argument that the example does not take. */
+/** Parses the arguments. Exits after `--help`, or if an argument is unknown. */
 export function readArguments<const Own extends Options>(usage: string, own: Own): Given<Own> {
   try {
     const { values } = parseArgs({ options: { ...own, ...common } })
@@ -30,7 +30,7 @@ export function quit(error: Error): never {
   process.exit(1)
 }
 
-/** Listens on loopback, and resolves with the port. @param setting is how the user chooses one */
+/** Listens on loopback, and resolves with the port. @param setting the option for the port */
 export async function listen(server: Server, port: string, setting: string): Promise<number> {
   try {
     await once(server.listen({ host: '127.0.0.1', port: Number(port) }), 'listening')

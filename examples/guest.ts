@@ -1,5 +1,5 @@
-// What a member owes a cluster of other programs that it visits: an address that they all can reach,
-// and its share of their gossip.
+// Helpers for joining another program's cluster. A member needs an address that all other members
+// can reach, and has to relay their gossip.
 import { createHash } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { lookup } from 'node:dns/promises'
@@ -9,7 +9,7 @@ import type { Memberlist } from '@hearsay/memberlist'
 const REMEMBERED_MESSAGES = 10_000
 
 /**
- * Joins a cluster from the address of this machine that leads to it, unless `bind` names one.
+ * Joins a cluster from the local address that routes to it, unless `bind` gives an address.
  * @param open creates the member on that address
  */
 export async function joinAsGuest(

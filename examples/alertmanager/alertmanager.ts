@@ -15,7 +15,7 @@ export class Alertmanager {
   private readonly process: ChildProcess
   private readonly folder: string
 
-  /** @throws Error if none is installed */
+  /** @throws Error if Alertmanager is not installed */
   static async start(): Promise<Alertmanager> {
     const folder = await mkdtemp(join(tmpdir(), 'alertmanager-'))
     const configuration = join(folder, 'configuration.yml')
@@ -51,7 +51,7 @@ export class Alertmanager {
     this.folder = folder
   }
 
-  /** The names of all members that it sees. */
+  /** The names of all members that this Alertmanager knows. */
   async peers(): Promise<string> {
     const { cluster } = await this.get<{ cluster: { peers: { name: string }[] } }>('status')
     return cluster.peers.map(({ name }) => name).join(' and ')
@@ -61,7 +61,7 @@ export class Alertmanager {
     await this.post('alerts', [{ labels: { alertname: 'Failed', job } }])
   }
 
-  /** `active`, or `suppressed` if a silence mutes it. */
+  /** The alert's state: `active`, or `suppressed` if a silence mutes it. */
   async state(job: string): Promise<string | undefined> {
     type Alert = { labels: { job: string }; status: { state: string } }
     const alerts = await this.get<Alert[]>('alerts')

@@ -1,4 +1,4 @@
-// A member of an Alertmanager cluster that hears of silences and can make one.
+// A member of an Alertmanager cluster that receives silences and can create them.
 import { randomUUID } from 'node:crypto'
 import { Memberlist } from '@hearsay/memberlist'
 import { openTlsTransport, type TlsOptions } from '@hearsay/memberlist/transport'
@@ -28,14 +28,14 @@ export class SilenceWatcher {
     }
     const look = (silences: readonly Silence[]): void => {
       for (const silence of silences) {
-        // Gossip brings each version several times, and in any order.
+        // Gossip delivers each version several times, and in any order.
         if (silence.updatedAt <= (versions.get(silence.id) ?? 0)) continue
         versions.set(silence.id, silence.updatedAt)
         report(silence)
       }
     }
     const list = await joinAsGuest(peer, bind, (host) => open(host, tls, look))
-    // No message comes when a silence simply runs out.
+    // Alertmanager sends no message when a silence reaches its end time.
     const timer = setInterval(() => [...active.values()].filter(hasEnded).forEach(report), 1_000)
     return new SilenceWatcher(list, timer)
   }
@@ -50,14 +50,14 @@ export class SilenceWatcher {
     spread(this.list, newSilence(label, forMs, comment))
   }
 
-  /** Sends what is still being gossiped, and leaves. */
+  /** Sends the queued broadcasts, and leaves the cluster. */
   async leave(): Promise<void> {
     clearInterval(this.timer)
     await this.list[Symbol.asyncDispose]()
   }
 }
 
-/** A silence that somebody expires ends at that update, even if our clock is behind. */
+/** A silence that a user has expired counts as ended at once, even if our clock is behind. */
 function hasEnded({ endsAt, updatedAt }: Silence): boolean {
   return endsAt.getTime() <= Math.max(Date.now(), updatedAt)
 }
@@ -70,8 +70,8 @@ async function open(
   const bind = { host, port: 0 }
   let lastState: Uint8Array = new Uint8Array()
   const list = await Memberlist.create({
-    // Alertmanagers wait by their place in the order of all names before they notify. A member that
-    // sorts before them delays every notification by 15 s.
+    // Each Alertmanager delays its notifications by its position in the sorted member names. A
+    // member whose name sorts first would delay every notification by 15 s.
     name: `zz-silences-${randomUUID().slice(0, 8)}`,
     ...(tls ? { transport: await openTlsTransport({ ...bind, tls }) } : { bind }),
     delegate: {

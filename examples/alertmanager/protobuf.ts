@@ -1,8 +1,9 @@
-// As much of Protocol Buffers as silences need: https://protobuf.dev/programming-guides/encoding/
+// The subset of Protocol Buffers that silences need. See
+// https://protobuf.dev/programming-guides/encoding/
 
 export type Value = number | string | Uint8Array
 
-/** One field. Numbers are varints, texts and bytes have their length before them. */
+/** Encodes one field. Numbers become varints, and strings and bytes get a length prefix. */
 export function field(number: number, value: Value): Buffer {
   if (typeof value === 'number') return Buffer.concat([varint(number << 3), varint(value)])
   const bytes = Buffer.from(value)
@@ -13,7 +14,7 @@ export function message(...fields: readonly Buffer[]): Buffer {
   return Buffer.concat(fields)
 }
 
-/** The fields of a message by their numbers. @throws RangeError if it is none */
+/** Decodes a message's fields, by field number. @throws RangeError if it is malformed */
 export function read(bytes: Uint8Array): Map<number, (number | Buffer)[]> {
   const fields = new Map<number, (number | Buffer)[]>()
   for (let at = 0; at < bytes.length; ) {
@@ -29,7 +30,7 @@ export function read(bytes: Uint8Array): Map<number, (number | Buffer)[]> {
   return fields
 }
 
-/** Messages one after the other, each with its length before it. */
+/** Splits a sequence of length-prefixed messages. */
 export function* readAll(bytes: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; ) {
     const { value, end } = readVarint(bytes, at)

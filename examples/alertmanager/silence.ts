@@ -1,4 +1,4 @@
-// A silence as Alertmanager's instances tell it to each other.
+// Encodes and decodes silences in the format that Alertmanagers gossip.
 import { randomUUID } from 'node:crypto'
 import { field, message, read, readAll, varint } from './protobuf.ts'
 
@@ -13,17 +13,17 @@ export interface Silence {
   readonly comment: string
 }
 
-/** Alertmanager keeps a silence for so long after its end. */
+/** How long Alertmanager keeps a silence after it has ended. */
 const RETENTION_MS = 120 * 3_600_000
-/** A larger message is not gossiped, neither by Alertmanager nor by us. */
+/** The maximum size of a gossiped message, both in Alertmanager and here. */
 export const MAX_BYTES = 700
 const KEY = 'sil'
 const OPERATORS = ['=', '=~', '!=', '!~']
 
 /**
- * A new silence for alerts with this label. Alertmanager does not check what members tell it, and one
- * broken silence can stop all others from working. So only the simplest kind is made here.
- * @throws Error if it would be no valid silence
+ * Creates a silence for alerts with this label. Alertmanager does not validate gossiped silences,
+ * and one invalid silence can disable all others. So we create only the simplest kind.
+ * @throws Error if the silence would be invalid
  */
 export function newSilence(label: string, forMs: number, comment: string): Buffer {
   const [name, value] = readLabel(label)

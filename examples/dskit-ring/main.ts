@@ -24,14 +24,14 @@ const guest = await joinAsGuest(given.peer, given.bind, async (host) => {
     ...dskitSettings,
     label: given.label,
     transport: await openTcpTransport({ host, port: 0, tls: tlsFiles(given.tls) }),
-    // A member that only reads sends no state, and no metadata: dskit would take that for a zone.
+    // This read-only member sends no state. It sets no metadata, which dskit would read as a zone.
     delegate: {
       mergeRemoteState: (received) => {
         state = received
       },
     },
   })
-  // The others count on us to pass on the changes that they gossip to us.
+  // The other members rely on us to relay the changes that they gossip to us.
   onNewMessage(list, (bytes) => {
     if (bytes.length <= list.packetBudget) list.broadcast(bytes)
   })

@@ -19,7 +19,7 @@ export interface Instance {
   readonly tokens: number
 }
 
-/** The state is a series of key/value pairs, each after its length in four bytes. */
+/** The state is a sequence of key/value pairs, each with a four-byte length prefix. */
 export function* ringsIn(state: Buffer): Generator<{ key: string; instances: Instance[] }> {
   for (let rest = state; rest.length > 0; ) {
     const end = 4 + rest.readUInt32BE()

@@ -1,11 +1,11 @@
-// A client that follows redirects, as Redis Cluster's clients do, and remembers who has which slot.
+// A client that follows redirects and caches each slot's owner, as Redis Cluster's clients do.
 import { connect, type Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { slotOf } from './slots.ts'
 
 type Answer = string | null
 
-/** One connection: answers come in the order of the commands. */
+/** A connection to one member. Replies arrive in the order of the commands. */
 class Connection {
   private readonly socket: Socket
   private readonly waiting: { resolve(answer: Answer): void; reject(error: Error): void }[] = []
@@ -31,7 +31,7 @@ class Connection {
     return new Promise((resolve, reject) => this.waiting.push({ resolve, reject }))
   }
 
-  /** The values here are words, so an answer is one line, or two where it has a length. */
+  /** Our values contain no line breaks, so a reply is one line, or two with a length prefix. */
   private read(text: string): void {
     this.received += text
     for (;;) {
@@ -51,7 +51,7 @@ export class Client {
   private readonly connections = new Map<number, Connection>()
   private readonly portOfSlot = new Map<number, number>()
 
-  /** @param ports where some members can be reached */
+  /** @param ports the ports of some members, for the first connection */
   constructor(ports: () => readonly number[]) {
     this.ports = ports
   }
@@ -60,7 +60,7 @@ export class Client {
     const slot = slotOf(key)
     let problem: unknown
     for (let attempt = 0; attempt < 10; attempt++) {
-      // Members may disagree for a moment.
+      // Members may briefly disagree about a slot's owner, so wait before retrying.
       if (attempt > 1) await pause(attempt * 100)
       const port = this.portOfSlot.get(slot) ?? this.ports()[attempt % this.ports().length]
       try {

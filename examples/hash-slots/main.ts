@@ -12,7 +12,7 @@ const given = readArguments(usage, {})
 const KEYS = 2_000
 const keys = Array.from({ length: KEYS }, (_, number) => `key-${number}`)
 
-// This process only watches: it handles no `take`, so it owns no slot.
+// This process only observes. It has no `take` handler, so it owns no slots.
 const cluster = await joinCluster({ name: 'watcher', logger: false })
 const ports = (): number[] =>
   cluster.members.flatMap(({ meta }) => (meta['redis'] === undefined ? [] : Number(meta['redis'])))
@@ -38,7 +38,7 @@ function owners(): (string | undefined)[] {
 
 let before = owners()
 
-/** Tells who has how many slots now, how many moved, and whether all values can be read. */
+/** Prints each member's slot count, how many slots moved, and whether all values are readable. */
 async function show(what: string): Promise<void> {
   const now = owners()
   const moved = now.filter((owner, slot) => owner !== before[slot]).length

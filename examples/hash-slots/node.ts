@@ -1,12 +1,12 @@
-// One member of a small Redis Cluster: it has the values of the slots that it owns.
+// One member of a small Redis Cluster. It stores the values of the slots that it owns.
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { type Cluster, joinCluster, type Member } from 'hearsay'
 import { type Reply, serve } from './redis-protocol.ts'
 import { SLOTS, slotOf } from './slots.ts'
 
-/** For so long after members changed or a value arrived, a value may still be at its former owner. */
+/** How long a value may remain at its previous owner after a membership change or a transfer. */
 const MOVING_MS = 2_000
-/** How many values are on their way at a time. All at once, they would time out together. */
+/** The maximum number of concurrent transfers. Without a limit, they would all time out. */
 const AT_ONCE = 100
 
 class Node {
@@ -40,7 +40,7 @@ class Node {
     if (command === 'INFO') return 'cluster_enabled:1\r\nloading:0'
     if (command === 'CLUSTER') return this.describe(key.toUpperCase(), value)
     if (!['GET', 'SET', 'DEL'].includes(command)) return new Error(`ERR unknown command '${name}'`)
-    // To ignore an option such as NX would overwrite what the client wants to keep.
+    // Ignoring an option such as NX would overwrite a value that the client wants to keep.
     if (given.length !== (command === 'SET' ? 2 : 1)) {
       return new Error('ERR Only GET key, SET key value and DEL key work here, without options.')
     }
@@ -81,19 +81,21 @@ class Node {
     return this.moves
   }
 
-  /** Gives what it no longer owns to who does. What was written there meanwhile is newer, and stays. */
+  /**
+   * Sends values to their new owners. A value that the new owner already has is newer, and wins.
+   */
   private async handOver(): Promise<void> {
     const entries = this.values.entries()
     const give = async (): Promise<void> => {
       for (const [key, value] of entries) {
         const slot = slotOf(key, 'latin1')
         if (this.owns(slot)) continue
-        // Asked by its slot, a member that does not own it yet, or no longer, refuses.
+        // The request is routed by slot, so a member that does not own the slot refuses it.
         await this.cluster.ask({ owner: `slot ${slot}` }, 'take', [key, value])
         if (!this.owns(slot)) this.values.delete(key)
       }
     }
-    // What could not be given stays here until the next change.
+    // If the transfer fails, the value stays here until the next membership change.
     await Promise.allSettled(Array.from({ length: AT_ONCE }, give))
   }
 
@@ -113,7 +115,7 @@ class Node {
     return this.values.get(key) ?? null
   }
 
-  /** What clients ask to learn who has which slots. */
+  /** Answers the commands with which clients discover the owners of the slots. */
   private describe(what: string, key: string): Reply {
     if (what === 'KEYSLOT') return slotOf(key, 'latin1')
     if (what === 'INFO') return 'cluster_state:ok'
@@ -132,7 +134,7 @@ const server = createServer()
 const clients = new Set<Socket>()
 server.listen(Number(process.argv[2] ?? 0), '127.0.0.1', async () => {
   const { port } = server.address() as AddressInfo
-  // A client that connects during the join waits for it.
+  // A client that connects early waits until this member has joined.
   const node = joinCluster({ meta: { redis: port } }).then((cluster) => new Node(cluster))
   server.on('connection', (socket) => {
     serve(socket, async (command) => (await node).answer(command))

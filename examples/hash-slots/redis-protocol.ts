@@ -1,12 +1,12 @@
-// As much of Redis' protocol as its clients need here: commands in, answers out. Keys and values may
-// be any bytes, so every string is Latin-1, with one character for each byte.
+// The subset of Redis' protocol that this example needs. Keys and values may be any bytes, so every
+// string is Latin-1, with one character for each byte.
 import type { Socket } from 'node:net'
 
 export type Reply = string | number | null | Error | { readonly status: string } | readonly Reply[]
 
 const MAX_COMMAND_BYTES = 256 * 1_024
 
-/** Answers each command of that client in order. */
+/** Answers a client's commands in order. */
 export function serve(
   socket: Socket,
   answer: (command: readonly string[]) => Promise<Reply>,
@@ -45,7 +45,7 @@ export function serve(
   })
 }
 
-/** `*2 $3 GET $5 hello`, a line for each; undefined while the rest is on its way. */
+/** Parses the lines `*2 $3 GET $5 hello`. Returns undefined if the command is incomplete. */
 function readCommand(text: string): { command: string[]; length: number } | undefined {
   let at = 0
   const number = (form: RegExp): number => {

@@ -1,4 +1,4 @@
-// Which slot a key is in, as Redis Cluster counts: CRC-16 of the key, or of its part in braces.
+// Computes a key's slot as Redis Cluster does, from the CRC-16 of the key or of its `{tag}`.
 export const SLOTS = 16_384
 
 const table = Uint16Array.from({ length: 256 }, (_, byte) => {

@@ -9,7 +9,7 @@ const usage = `usage: npm run example jobs
 Jobs that are shared out, one clock, and what a partition does to it.`
 readArguments(usage, {})
 
-/** Stands for your database: it knows who does how many jobs, and takes the ticks of the clock. */
+/** A stand-in for your database. It records each worker's job count, and the clock's ticks. */
 const jobs = new Map<string, number>()
 let ticks = new Map<string, number>()
 const database = createServer(async (request, response) => {
@@ -45,7 +45,7 @@ async function stop(workers: readonly Child[]): Promise<void> {
   await Promise.all(workers.map(({ ended }) => ended))
 }
 
-/** Who ticks in the next two seconds? */
+/** Finds the workers that tick during the next two seconds. */
 async function watchClock(what: string): Promise<void> {
   ticks = new Map()
   await pause(2_000)
@@ -62,7 +62,7 @@ while (ticks.size === 0) await pause(50)
 await watchClock('One of them runs the clock')
 await stop(workers)
 
-// Nobody answers at this address, so each is alone: as when the network between them is cut.
+// No process listens at this address, so each worker is alone, as in a network partition.
 const alone = { HEARSAY_JOIN: '127.0.0.1:1', HEARSAY_BOOTSTRAP_TIMEOUT_MS: '1000' }
 const halves = ['left', 'right'].map((name) => startWorker(name, alone))
 ticks = new Map()

@@ -1,4 +1,4 @@
-// One of several equal workers. Each does the jobs that it owns, and one of them runs the clock.
+// One of several identical workers. Each runs the jobs that it owns, and one runs the clock.
 import { setTimeout as pause } from 'node:timers/promises'
 import { joinCluster } from 'hearsay'
 

@@ -55,7 +55,7 @@ list.on('leave', ({ member }) => console.log(`${member.name} left`))
 list.on('fail', ({ member }) => console.log(`${member.name} failed`))
 
 const members = given.members.split(',').filter((address) => address !== '')
-// If nobody answers yet, the member keeps trying in the background.
+// If no address answers yet, the member keeps trying in the background.
 if (members.length > 0)
   await list.join(members).catch((error: Error) => console.warn(error.message))
 
@@ -66,7 +66,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, async () => {
     server.close()
     server.closeAllConnections()
-    // Sends the last changes, and says goodbye.
+    // Sends the last changes, and leaves the cluster.
     await list[Symbol.asyncDispose]()
   })
 }

@@ -1,5 +1,5 @@
-// A map that every member has. What travels is what the well-known Go example sends, so members written
-// after it can share the same map:
+// A map that is replicated to every member. It uses the messages of the well-known Go example, so
+// programs based on that example can share the map:
 //
 //   message   "d" and a JSON array of { Action: "add" | "del", Data: { key: value } }
 //   state     a JSON object of all keys, which both sides of a join take over
@@ -8,17 +8,17 @@ import type { Delegate, Memberlist } from '@hearsay/memberlist'
 interface Change {
   readonly Action: 'add' | 'del'
   readonly Data: Readonly<Record<string, string>>
-  /** Milliseconds and the writer's name; the greater one wins. Go ignores it, and sends none. */
+  /** The write's time in milliseconds and its writer. The higher version wins. Go sends none. */
   readonly Version?: string
 }
 
 export class Store {
   private readonly values = new Map<string, string>()
-  /** Deleted keys keep theirs, so that a late copy of an older write cannot bring them back. */
+  /** Deleted keys keep their versions, so that a delayed older write cannot restore them. */
   private readonly versions = new Map<string, string>()
   private list: Memberlist | undefined
 
-  /** Whoever joins gets all keys along with the list of members. */
+  /** A joining member receives all keys along with the member list. */
   readonly delegate: Delegate = {
     localState: () => Buffer.from(JSON.stringify(Object.fromEntries(this.values))),
     mergeRemoteState: (state, join) => {
@@ -26,7 +26,7 @@ export class Store {
     },
   }
 
-  /** From here on, changes go to the others and come from them. */
+  /** Starts sending changes to the other members, and receiving theirs. */
   attach(list: Memberlist): void {
     this.list = list
     list.on('message', ({ bytes }) => {
@@ -43,9 +43,9 @@ export class Store {
     return this.values.get(key) ?? ''
   }
 
-  /** @throws MemberlistError ERR_TOO_LARGE if the change fits no packet. Nothing changes then. */
+  /** @throws MemberlistError ERR_TOO_LARGE if the change exceeds one packet; it is not applied */
   write(Action: Change['Action'], key: string, value = ''): void {
-    // Later than the write that it replaces, even if the clock of that one's member is ahead.
+    // The new version must exceed the old one, even if the previous writer's clock is ahead.
     const time = Math.max(Date.now(), Number.parseInt(this.versions.get(key) ?? '0', 10) + 1)
     this.apply({ Action, Data: { [key]: value }, Version: `${time} ${this.list?.local.name}` })
   }
@@ -53,10 +53,10 @@ export class Store {
   private apply({ Action, Data, Version }: Change): void {
     for (const [key, value] of Object.entries(Data)) {
       if (Version !== undefined) {
-        // Gossip brings a change several times, and in any order.
+        // Gossip delivers a change several times, and in any order.
         if (Version <= (this.versions.get(key) ?? '')) continue
-        // A broadcast reaches a few members, so everybody passes on what is new. The name makes it
-        // replace an older change of the key that is still being sent.
+        // A broadcast reaches only a few members, so every member relays new changes. A named
+        // broadcast replaces a queued older change of the same key.
         const message = JSON.stringify([{ Action, Data: { [key]: value }, Version }])
         this.list?.broadcast(Buffer.from(`d${message}`), { name: key })
         this.versions.set(key, String(Version))

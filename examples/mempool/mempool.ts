@@ -1,25 +1,25 @@
-// The transactions that wait for the next block, at one node. Nodes tell each other by gossip, as in a
-// blockchain: whoever hears of a valid one for the first time passes it on, so an invalid one ends where
-// it arrives. Gossip reaches nearly every node; what it missed comes when two nodes compare what they have.
+// One node's pool of transactions that are waiting for the next block. As in a blockchain, a node
+// relays each new valid transaction by gossip, and drops invalid ones. Gossip reaches nearly every
+// node. Nodes also compare their pools regularly, to fetch the transactions that they missed.
 import { Memberlist } from '@hearsay/memberlist'
 import { idOf, read, type Transaction } from './transaction.ts'
 
 /** How many ids a node remembers. An older transaction that comes again counts as new. */
 const REMEMBERED = 100_000
-/** A full node takes no more until the next block, and then gets them by comparing. */
+/** A full pool refuses transactions. After the next block, it fetches them from other nodes. */
 const MAX_WAITING = 5_000
-/** How often a node compares with another one, drawn at random. */
+/** How often a node compares its pool with that of a random peer. */
 const COMPARE_EVERY_MS = 2_000
 
 export class Mempool {
-  /** By id, as they travel. */
+  /** The encoded transactions, by id. */
   readonly waiting = new Map<string, Uint8Array>()
   readonly counts = { heard: 0, refused: 0, passedOn: 0 }
   private readonly seen = new Set<string>()
   private readonly arrived: (transaction: Transaction) => void
   private list: Memberlist | undefined
 
-  /** @param arrived is told of each transaction once */
+  /** @param arrived is called once for each transaction */
   constructor(arrived: (transaction: Transaction) => void) {
     this.arrived = arrived
   }
@@ -57,7 +57,7 @@ export class Mempool {
     return (this.list?.members.length ?? 1) - 1
   }
 
-  /** Takes a transaction from a user or another node. False if it is known or invalid, or finds no room. */
+  /** Adds a transaction. Returns false if it is known or invalid, or if the pool is full. */
   take(bytes: Uint8Array): boolean {
     const id = idOf(bytes)
     if (this.seen.has(id) || this.waiting.has(id) || this.waiting.size >= MAX_WAITING) return false
@@ -74,7 +74,7 @@ export class Mempool {
     return true
   }
 
-  /** These are in a block now. Nodes that get the block later must not bring them back. */
+  /** Removes a block's transactions. Nodes that get the block later must not restore them. */
   confirm(block: readonly string[]): void {
     for (const id of block) {
       this.waiting.delete(id)
@@ -87,7 +87,7 @@ export class Mempool {
     if (this.seen.size > REMEMBERED) this.seen.delete(oldest)
   }
 
-  /** Has other nodes hear it. An honest node does so only with what it has checked. */
+  /** Gossips a transaction. An honest node does this only after validating it. */
   tell(bytes: Uint8Array): void {
     this.list?.broadcast(bytes)
   }

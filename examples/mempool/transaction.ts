@@ -1,4 +1,4 @@
-// A payment, signed by whoever pays. Its id is the hash of all of it.
+// A payment that the payer has signed. Its id is the hash of the whole transaction.
 import { createHash, createPublicKey, type KeyObject, randomUUID, sign, verify } from 'node:crypto'
 
 export interface Transaction {
@@ -21,12 +21,12 @@ const MAX_BYTES = 1_000
 
 export function pay(wallet: Wallet, to: string, amount: number): Uint8Array {
   const key = wallet.publicKey.export({ type: 'spki', format: 'der' })
-  // Without the nonce, a second equal payment would have the same id, and be taken for a copy.
+  // Without the nonce, two identical payments would share an id, and one would be dropped.
   const payment = Buffer.from(JSON.stringify({ to, amount, nonce: randomUUID() }))
   return Buffer.concat([key, sign(null, payment, wallet.privateKey), payment])
 }
 
-/** Undefined unless its size, signature and amount are valid. */
+/** Decodes a transaction. Returns undefined if its size, signature or amount is invalid. */
 export function read(bytes: Uint8Array): Transaction | undefined {
   if (bytes.length > MAX_BYTES) return undefined
   const key = Buffer.from(bytes.subarray(0, KEY_BYTES))

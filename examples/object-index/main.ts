@@ -15,7 +15,7 @@ const OBJECTS = 200
 const NAMES = ['a', 'b', 'c', 'd', 'e']
 
 const folder = await mkdtemp(join(tmpdir(), 'objects-'))
-// This process has no folder: it only reads and writes.
+// This process is only a client, and stores no objects.
 const cluster = await joinCluster({ name: 'client', logger: false })
 const objects = new Objects(cluster)
 

@@ -1,4 +1,4 @@
-// A node: it keeps objects as files, says which ones it has, and repairs what is missing elsewhere.
+// A storage node. It keeps objects as files, lists them in the index, and restores missing copies.
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
@@ -14,10 +14,10 @@ await mkdir(folder, { recursive: true })
 const cluster = await joinCluster()
 const { name } = cluster.self
 const objects = new Objects(cluster)
-/** By id: what takes the object out of the index again. */
+/** The functions that remove our objects from the index, by object id. */
 const kept = new Map<string, { readonly sha256: string; readonly forget: () => void }>()
 
-/** An id may contain any character, the name of a file may not. */
+/** Encodes the id, because it may contain characters that a file name cannot. */
 const fileOf = (id: string): string => join(folder, encodeURIComponent(id).replace(/^\./, '%2E'))
 /** An empty file beside the object, whose name records the checksum that the object was written with. */
 const recordOf = (id: string, sha256: string): string => `${fileOf(id)}#${sha256}`
@@ -47,7 +47,7 @@ for (const file of await readdir(folder)) {
 cluster.handle('put', async ({ id, bytes }: { id: string; bytes: Uint8Array }) => {
   const sha256 = checksum(bytes)
   await writeFile(recordOf(id, sha256), '')
-  // Renamed into place, so that a crash never leaves half an object.
+  // Write a temporary file and rename it, so that a crash never leaves half an object.
   const part = join(folder, `#${randomUUID()}`)
   await writeFile(part, bytes)
   await rename(part, fileOf(id))
@@ -55,12 +55,12 @@ cluster.handle('put', async ({ id, bytes }: { id: string; bytes: Uint8Array }) =
 })
 cluster.handle('get', (id: string) => readFile(fileOf(id)))
 
-/** Looks at all own objects: are they intact, and do the nodes that should have them have them? */
+/** Checks that each local object is intact, and that all its owners have a copy. */
 async function repair(): Promise<void> {
   const copies = objects.copies()
   for (const [id, copy] of kept) {
     const bytes = await read(id)
-    // A put has replaced it meanwhile.
+    // A put has replaced the object in the meantime.
     if (kept.get(id) !== copy) continue
     if (bytes === undefined || checksum(bytes) !== copy.sha256) {
       withdraw(id)
@@ -69,7 +69,7 @@ async function repair(): Promise<void> {
     const holders = new Set((copies.get(id) ?? []).map(({ node }) => node))
     const wanted = objects.nodes(id).map((node) => node.name)
     const missing = wanted.filter((node) => !holders.has(node))
-    // One of the nodes that have it sends it, and one that should not have it drops it last.
+    // One holder sends the missing copies. A node that is no longer an owner drops its copy last.
     if (missing.length > 0 && name === [...holders].sort()[0]) {
       await Promise.allSettled(missing.map((node) => cluster.ask(node, 'put', { id, bytes })))
     } else if (missing.length === 0 && wanted.length === COPIES && !wanted.includes(name)) {

@@ -1,11 +1,11 @@
-// Writes and reads objects from any process of the cluster. Each object is at three nodes, and every
-// process knows which.
+// Writes and reads objects from any process of the cluster. Each object is stored on three nodes,
+// and every process knows which nodes those are.
 import { createHash } from 'node:crypto'
 import type { Cluster, Member, Presence } from 'hearsay'
 
 export const COPIES = 3
 
-/** What a node says about each object that it has. */
+/** The metadata that a node publishes for each of its objects. */
 export interface Copy {
   readonly node: string
   readonly sha256: string
@@ -29,7 +29,7 @@ export class Objects {
     return this.cluster.owners(id, COPIES, { handles: 'put' })
   }
 
-  /** Resolves when it has all its copies. */
+  /** Writes an object, and resolves when all its copies are stored. */
   async put(id: string, bytes: Uint8Array): Promise<void> {
     const nodes = this.nodes(id)
     if (nodes.length < COPIES) {
@@ -40,7 +40,7 @@ export class Objects {
     await Promise.all(nodes.map((node) => this.cluster.ask(node, 'put', { id, bytes })))
   }
 
-  /** Reads it from any node that has it. A damaged copy is skipped. */
+  /** Reads an object from any node that has it, skipping damaged copies. */
   async get(id: string): Promise<Uint8Array> {
     for (const { node, sha256 } of this.copies().get(id) ?? []) {
       const bytes = await this.cluster

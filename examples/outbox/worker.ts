@@ -1,4 +1,4 @@
-// One of several equal workers. One at a time turns the orders in the outbox into invoices.
+// One of several identical workers. One worker at a time turns the outbox's orders into invoices.
 import { setTimeout as pause } from 'node:timers/promises'
 import { joinCluster, type Lease } from 'hearsay'
 import { fence, postgres } from 'hearsay/postgres'
@@ -44,7 +44,7 @@ async function writeInvoice(order: number, lease: Lease): Promise<void> {
   }
 }
 
-/** Stands for what happens in production: a crash, and a pause that outlasts the lease. */
+/** Simulates two production faults: a crash, and a pause that outlasts the lease. */
 function misbehave(order: number): void {
   if (order === 31) process.kill(process.pid, 'SIGKILL')
   if (order === 61) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6_000)

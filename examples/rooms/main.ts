@@ -30,7 +30,7 @@ async function start(): Promise<void> {
   child.once('exit', () => replicas.delete(name))
 }
 
-/** Takes a replica out of the load balancer, and ends it. */
+/** Removes a replica from the load balancer, and stops it. */
 async function end(name: string, signal: NodeJS.Signals): Promise<void> {
   const child = replicas.get(name)?.child
   replicas.delete(name)

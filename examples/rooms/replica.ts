@@ -1,4 +1,4 @@
-// One replica of the web application. Any of them can serve any request.
+// One replica of the web application. Every replica can serve every request.
 import { readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -18,7 +18,7 @@ const rooms = cluster.objects('room', {
 })
 const lobby = rooms.get('lobby')
 
-/** Begins server-sent events. The signal aborts when the browser has gone. */
+/** Starts a stream of server-sent events. The signal aborts when the browser disconnects. */
 function events(response: ServerResponse) {
   const controller = new AbortController()
   response.on('close', () => controller.abort())
@@ -71,7 +71,7 @@ const routes: Record<string, Route | undefined> = {
       for await (const { id, data } of stream ?? []) send('chunk', data, id)
       send('end', stream ? 'done' : 'unknown')
     } catch (error) {
-      // If this replica is leaving, the browser reconnects to another and goes on there.
+      // If this replica is leaving, the browser reconnects to another replica and resumes there.
       const code = error instanceof HearsayError ? error.code : 'failed'
       if (code !== 'ERR_CLOSED') send('end', code)
     }

@@ -1,9 +1,9 @@
-// Sends each request to one of the instances that are there now. There is no list to keep in step.
+// Sends each request to one of the live instances, without a configured list of addresses.
 import type { Cluster } from 'hearsay'
 
 export interface Answer {
   readonly from: string
-  /** How many instances did not answer before this one did. */
+  /** The number of instances that failed before one answered. */
   readonly retries: number
 }
 
@@ -15,7 +15,7 @@ export class Gateway {
     this.cluster = cluster
   }
 
-  /** Asks the next instance. A GET may be sent again, so one that crashed under it costs a retry. */
+  /** Calls the next instance. A GET is safe to repeat, so a crash only costs a retry. */
   async get(service: string, path: string): Promise<Answer> {
     const instances = this.instances(service)
     const first = this.turn++
@@ -25,7 +25,7 @@ export class Gateway {
         const response = await fetch(url + path, { signal: AbortSignal.timeout(5_000) })
         return { from: await response.text(), retries }
       } catch {
-        // It crashed, and is not known to have failed yet. The next one answers.
+        // The instance has crashed, but the cluster has not noticed yet. Try the next instance.
       }
     }
     throw new Error(`No instance of "${service}" answers.`)

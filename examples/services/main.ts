@@ -33,7 +33,7 @@ async function startInstance(name: string): Promise<Child> {
   return instance
 }
 
-/** Counts for a second who answers. */
+/** Counts each instance's responses for one second. */
 async function show(what: string): Promise<void> {
   answers = new Map()
   await pause(1_000)

@@ -1,4 +1,4 @@
-// One instance of a web service. It tells the cluster where it is, and that is all it does to be found.
+// One instance of a web service. It announces its address to the cluster, so gateways can find it.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -14,7 +14,7 @@ server.listen(0, '127.0.0.1', async () => {
     meta: { service: 'images', url: `http://127.0.0.1:${port}` },
   })
 
-  // Leave first, then close: once everybody knows, no new request comes.
+  // Leave before closing the server, so that the gateways have stopped sending requests.
   process.once('SIGTERM', async () => {
     await cluster.leave()
     server.close()

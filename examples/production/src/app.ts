@@ -28,7 +28,7 @@ const page = readFileSync(new URL('page.html', import.meta.url), 'utf8')
 const NAME_RULE = 'Enter a name of up to 32 letters, digits, spaces, hyphens or apostrophes.'
 const PASSWORD_RULE = 'Enter a password of 8 to 200 characters.'
 
-/** Each address gets five tries at such a route, whichever replicas they reach. A typo is no try. */
+/** Allows each address five attempts across all replicas. Malformed requests do not count. */
 const limited: RouteShorthandOptions = {
   config: { rateLimit: { max: 5, timeWindow: '15 minutes', hook: 'preHandler' } },
   schema: {

@@ -16,7 +16,7 @@ export interface Gift {
   readonly creditsLeft: number
 }
 
-/** What the routes need. The unit test keeps it in memory. */
+/** The queries that the routes need. The unit test implements them in memory. */
 export type Accounts = Pick<Database, 'addUser' | 'passwordHashOf' | 'balanceOf' | 'addGift'>
 
 export class Database {

@@ -9,7 +9,7 @@ import { Sessions } from '../src/sessions.ts'
 
 const sessions = new Sessions('a secret for tests')
 
-/** Their database is in memory, and has one account with two credits. */
+/** The replicas share an in-memory database, which has one account with two credits. */
 async function startReplicas(t: TestContext) {
   const network = createTestNetwork({ seed: 1 })
   t.after(() => network.close())
