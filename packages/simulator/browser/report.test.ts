@@ -114,7 +114,7 @@ describe('The HTML report for one set of settings', () => {
 
   it("also shows the run's events as a list, and all settings", async () => {
     const page = await pages.open(`${origin}/crash`)
-    await page.getByText('The same as a list').click()
+    await page.getByText('The same events as a list').click()
     await expect.poll(() => page.locator('ol.story li').count()).toBeGreaterThan(24)
     await page.getByText('All settings').click()
     await page.getByRole('rowheader', { name: /^probeIntervalMs/ }).waitFor()

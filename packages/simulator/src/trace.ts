@@ -48,7 +48,7 @@ export function traceAround(
     `seed ${seed}: ${violation.checker}: ${violation.text}`,
     'faults and other steps:',
     ...faults,
-    'how the members concerned saw each other:',
+    'how the affected members saw each other:',
     ...beliefs,
     `the last ${Math.round(beforeMs)} ms before the violation, at ${[...concerned].map(memberName).join(', ')}:`,
     ...lines,

@@ -15,7 +15,7 @@ import { usageHint, withoutGuessedWrite, withoutValues } from './commands/usage-
 
 const exitCodeHelp = `
 Exit codes: 0 done; 1 failed; 2 bad usage or configuration; 3 the agent or the cluster could
-not be reached; 130 and 143 after SIGINT and SIGTERM where the work was cut short.`
+not be reached; 130 interrupted by SIGINT; 143 interrupted by SIGTERM or SIGHUP.`
 
 /**
  * Runs one command line. Commander splits the line into flags and operands and prints the help, and

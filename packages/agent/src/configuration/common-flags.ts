@@ -27,7 +27,7 @@ export const clientFlags = {
     readBaseUrl,
     '127.0.0.1:4001',
   ),
-  token: single('T', "the agent's bearer token; better use HEARSAY_TOKEN", readToken, {
+  token: single('T', "the agent's bearer token; prefer HEARSAY_TOKEN", readToken, {
     secret: true,
   }),
   timeout: timeoutFlag('30s'),

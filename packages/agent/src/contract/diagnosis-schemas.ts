@@ -83,7 +83,9 @@ export const viewSchema = object('View', {
       'The round-trip times in ms from each observer to each member. They are left out in clusters of more than 64 members',
     ),
   http: z.record(text, text).describe('The address of the HTTP API of each agent, as HOST:PORT'),
-  verdicts: z.array(verdictSchema).describe('The problems that were found, the most serious first'),
+  verdicts: z
+    .array(verdictSchema)
+    .describe('The problems that were found, with likely causes before their effects'),
   notices: z
     .array(verdictSchema)
     .optional()

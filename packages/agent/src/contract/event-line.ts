@@ -43,7 +43,7 @@ function describe(event: AgentEvent): string {
     case 'health':
       return `local health is ${event.score} (0 is best)`
     case 'pause':
-      return `this process stood still for ${Math.round(event.pausedMs)} ms`
+      return `this process was paused for ${Math.round(event.pausedMs)} ms`
     case 'warning':
       return `${event.code}: ${event.text}`
     case 'spread':

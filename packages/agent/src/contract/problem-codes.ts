@@ -23,17 +23,17 @@ const ownProblems = {
   ERR_INTERNAL: [500, "The agent's log says why. Please report it."],
   ERR_KV_UNKNOWN_KEY: [
     404,
-    'GET /v1/kv (hearsay kv list) lists the keys; one that was written elsewhere a moment ago may be on its way.',
+    'GET /v1/kv (hearsay kv list) lists the keys. A key that was just written on another member may not have arrived yet.',
   ],
   ERR_METHOD: [405, seeApi],
   ERR_NOT_FAILED: [
     409,
-    'To take a member out of the cluster, let it leave: POST /v1/leave (hearsay leave) there.',
+    'To remove a running member, call POST /v1/leave (hearsay leave) on that member.',
   ],
   ERR_NOT_FOUND: [404, 'GET /openapi.json lists all calls.'],
   ERR_NO_STORE: [501, 'Ask another agent, or start this one with --kv native.'],
   ERR_QUERY: [400, seeApi],
-  ERR_REQUEST: [400, 'Speak HTTP/1.1, without TLS, to this port.'],
+  ERR_REQUEST: [400, 'Use HTTP/1.1 without TLS on this port.'],
   ERR_UNAUTHORIZED: [
     401,
     'Send "Authorization: Bearer TOKEN"; for the commands set HEARSAY_TOKEN.',
@@ -56,7 +56,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_ADDRESS: [400, 'Give HOST, HOST:PORT or NAME/HOST:PORT.'],
     ERR_ADDRESS_IN_USE: [500, 'Start the agent on another port.'],
     ERR_BIND: [500, 'Start the agent on an address of this machine.'],
-    ERR_CLOSED: [503, 'The agent is leaving; ask another one.'],
+    ERR_CLOSED: [503, 'The agent is leaving. Use another agent.'],
     ERR_CONFIG: [400, 'Correct the value.'],
     ERR_DATA: [
       400,
@@ -69,7 +69,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_KEY: [400, 'Correct the key.'],
     ERR_MEMBER_GONE: [502, 'GET /v1/members (hearsay members) lists the current members.'],
     ERR_NAME: [400, 'Choose another name.'],
-    ERR_NAME_TAKEN: [409, 'Start the agent with a --name of its own.'],
+    ERR_NAME_TAKEN: [409, 'Start the agent with a unique --name.'],
     ERR_NO_HANDLER: [404, 'GET /v1/owners shows which members handle which requests.'],
     ERR_OVERLOAD: [503, 'Try again later.'],
     ERR_PROTOCOL: [502, 'Check that the peer has the same label and keys.'],
@@ -81,7 +81,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
       504,
       'GET /v1/members (hearsay members) shows the state of the member. A request can have more time: ?timeout=60s (--timeout 60s).',
     ],
-    ERR_TOO_LARGE: [413, 'Send less, or in parts.'],
+    ERR_TOO_LARGE: [413, 'Send less data, or split it into parts.'],
     ERR_UNKNOWN_MEMBER: [404, 'GET /v1/members (hearsay members) lists the names.'],
     ERR_UNREACHABLE: [502, 'GET /v1/members (hearsay members) shows the state of the member.'],
 
@@ -91,7 +91,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
       'The key is written and is still replicating. Read it at another agent, or ask for fewer acks.',
     ],
     ERR_KV_CLOCK: [409, 'Check the clocks of all members.'],
-    ERR_KV_CLOSED: [503, 'The agent is ending; ask another one.'],
+    ERR_KV_CLOSED: [503, 'The agent is shutting down. Use another agent.'],
     ERR_KV_CONDITION: [412, 'Read the key again, and retry with its current version.'],
     ERR_KV_FULL: [
       507,
@@ -99,7 +99,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ],
     ERR_KV_KEY: [
       400,
-      'Give 1 to 512 bytes of UTF-8, in the path percent-encoded; a slash may stay.',
+      'Use a key of 1 to 512 bytes of UTF-8. In the path, percent-encode it, except for slashes.',
     ],
     ERR_KV_OPTION: [400, seeApi],
     ERR_KV_OVERLOAD: [503, 'Try again after a moment.'],

@@ -60,7 +60,7 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
         'SIGHUP stops the agent, even under nohup. To keep an agent running after its terminal closes, start it with setsid or as a service.',
       )
     }
-    log.info('Leaving. A second signal ends this at once.')
+    log.info('Leaving. Send a second signal to exit immediately.')
     const signal = received === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
     const sender = senderOf(signal)
     if (!isHurried(signal, sender) && allowedDelay(configuration.shutdownDelay, sender, log) > 0) {

@@ -78,7 +78,7 @@ export async function withAgent(
     const gossip = addressText(host, port)
     if (configuration.bind.port === undefined && port !== defaultGossipPort) {
       log.info(
-        `Port ${defaultGossipPort} is taken, so gossip is at ${gossip}. Give --bind to choose.`,
+        `Port ${defaultGossipPort} is taken, so gossip is at ${gossip}. Use --bind to choose a port.`,
       )
     }
     const { cluster, node } = configuration.noLinks
@@ -173,7 +173,7 @@ async function openHttp(
   if (http.port === undefined && server.bound.port !== defaultHttpPort) {
     const taken = addressText(server.bound.host, server.bound.port)
     log.info(
-      `Port ${defaultHttpPort} is taken, so the HTTP API is at ${taken}. Give --http to choose.`,
+      `Port ${defaultHttpPort} is taken, so the HTTP API is at ${taken}. Use --http to choose a port.`,
     )
   }
   return server

@@ -207,7 +207,7 @@ describe('An agent', () => {
     })
     expect(stderr.lines).toEqual([
       expect.stringMatching(
-        /^\d\d:\d\d:\d\d\.\d{3} warn {2}b\\x1b\[2J\\x0a \(127\.0\.0\.1:7946\) failed, says c\.$/,
+        /^\d\d:\d\d:\d\d\.\d{3} warn {2}b\\x1b\[2J\\x0a \(127\.0\.0\.1:7946\) failed, according to c\.$/,
       ),
       expect.stringContaining('Encrypted with a key that we do not have.  (code=no-key)'),
     ])

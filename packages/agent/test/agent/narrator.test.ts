@@ -21,7 +21,7 @@ describe('The log message about a join', () => {
   test('gives the reason for a failed join, whether or not events are logged', () => {
     for (const logsEvents of [true, false]) {
       expect(narrated(logsEvents, 0)).toContain('Joining a failed: Nobody is there.')
-      expect(narrated(logsEvents, 0)).toContain('They are tried again in the background.')
+      expect(narrated(logsEvents, 0)).toContain('The agent keeps trying in the background.')
     }
   })
 })

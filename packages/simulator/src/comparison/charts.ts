@@ -56,7 +56,7 @@ function tradeOffChart(
     description: `Lower left is better. ${points.map((point) => `${point.label ?? ''}: ${x.format(point.x)}, ${y.format(point.y)}`).join('; ')}.`,
     x: { label: x.label, format: x.format, show: showOf(x) },
     y: { label: y.label, format: y.format, show: showOf(y) },
-    marks: [{ kind: 'points', series: 0, name: 'candidate (ringed: of the Pareto set)', points }],
+    marks: [{ kind: 'points', series: 0, name: 'candidate (a ring marks the Pareto set)', points }],
   }
 }
 

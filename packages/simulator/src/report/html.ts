@@ -106,7 +106,7 @@ function results(outcome: Outcome | undefined): string {
     const { meaning } = figures[result.figure]
     return `<tr><th scope="row">${markup(label)}<small>${markup(meaning)}</small></th>${cells.map(cell).join('')}</tr>`
   })
-  const what = `Each figure over ${outcome.runs.length} run${outcome.runs.length === 1 ? '' : 's'}: the mean, where the true mean lies with 95 % confidence (Student's t), and the least and most of any run.`
+  const what = `Each figure over ${outcome.runs.length} run${outcome.runs.length === 1 ? '' : 's'}: the mean, its 95 % confidence interval (Student's t), and the minimum and maximum of the runs.`
   return `<section><h2>Results</h2><p>${what}</p>${table(resultHeadings, rows)}</section>`
 }
 
@@ -152,7 +152,7 @@ function timeSpace({ timeline, outcome }: Picture, { replay }: Report): string {
 <div class="stage"><canvas tabindex="0" role="img" aria-describedby="how cursor"></canvas></div>
 <p id="how" class="how">Drag to move. Scroll to zoom the time axis, or with Shift the members. Keys: ← → move, + − zoom, ↑ ↓ select a member, Home shows everything, and N and P go to the next and previous change in that member's row.</p>
 <p id="cursor" role="status" aria-live="polite"></p>
-<details><summary>The same as a list</summary><ol class="story" tabindex="0" aria-label="What happened, in order"></ol></details>
+<details><summary>The same events as a list</summary><ol class="story" tabindex="0" aria-label="What happened, in order"></ol></details>
 </section>`
 }
 
@@ -181,5 +181,5 @@ function faults(outcomes: readonly Outcome[]): string {
   const run = outcomes[0]?.runs[0]
   if (run === undefined || run.faults.length === 0) return ''
   const items = run.faults.map((text) => `<li>${markup(text)}</li>`).join('')
-  return `<section><details><summary>What was done in the run with seed ${run.seed}</summary><ul class="story" tabindex="0" aria-label="What was done">${items}</ul></details></section>`
+  return `<section><details><summary>Faults and other steps in the run with seed ${run.seed}</summary><ul class="story" tabindex="0" aria-label="Faults and other steps">${items}</ul></details></section>`
 }

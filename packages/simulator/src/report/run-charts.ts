@@ -37,7 +37,7 @@ function detectionChart(outcomes: readonly Outcome[]): Chart | undefined {
   })
   if (marks.length === 0) return undefined
   return {
-    title: single ? 'How soon crashes are detected' : 'How soon crashes are detected by all',
+    title: single ? 'How soon crashes are detected' : 'How soon all members detect a crash',
     description: 'Share of the crashes that were detected within the time on the horizontal axis.',
     x: { label: 'time since the crash', format: time, show: [0] },
     y: { label: 'share of the crashes', format: percent, show: [0, 1] },
@@ -90,7 +90,7 @@ function trafficChart(outcomes: readonly Outcome[]): Chart | undefined {
   })
   if (marks.length === 0) return undefined
   return {
-    title: 'What a member sends and receives',
+    title: 'Traffic per member',
     description: 'Bytes per second, sent and received together, over the time of the run.',
     x: { label: 'time of the run', format: time, show: [0] },
     y: { label: 'bytes per second', format: bytes, show: [0] },

@@ -21,7 +21,7 @@ export function settingsSection(outcomes: readonly Outcome[]): string {
   const heads = outcomes.map(({ label }) => `<th scope="col">${markup(label)}</th>`).join('')
   const changed = changedText(outcomes)
   return `<section><h2>Settings</h2><p>${changed}</p>
-<details><summary>All settings</summary><p>● set for this run, the others are those of the profile.</p><div class="scroll" tabindex="0" role="region" aria-label="Settings"><table><thead><tr><th scope="col">SETTING</th>${heads}</tr></thead><tbody>${rows.join('')}</tbody></table></div></details>
+<details><summary>All settings</summary><p>● marks the settings that this run changes. The others come from the profile.</p><div class="scroll" tabindex="0" role="region" aria-label="Settings"><table><thead><tr><th scope="col">SETTING</th>${heads}</tr></thead><tbody>${rows.join('')}</tbody></table></div></details>
 <details><summary>The scenario as a file</summary><pre tabindex="0">${markup(outcomes.map(({ scenario }) => scenarioText(scenario)).join('\n'))}</pre></details></section>`
 }
 

@@ -52,9 +52,9 @@ export function resultCells({ figure, estimate, least, most }: Result): string[]
 
 /**
  * Formats a confidence interval. A single run gives empty text, and runs with identical results
- * give "always".
+ * say so.
  */
 function intervalText({ low, high, count }: Estimate, text: (value: number) => string): string {
   if (count < 2 || !Number.isFinite(high)) return ''
-  return low === high ? 'always' : `${text(low)} … ${text(high)}`
+  return low === high ? 'same in all runs' : `${text(low)} … ${text(high)}`
 }

@@ -41,13 +41,13 @@ export const durationRange = range(durationMs, millisecondsEach)
 /** The schema of a time in milliseconds, or of a range from which the time is drawn at random. */
 export const time = z
   .union([durationMs, durationRange], {
-    error: 'milliseconds, or [from, to] between which they are drawn',
+    error: 'milliseconds, or [from, to] for a random time in that range',
   })
   .meta({ id: 'time' })
 
 const signedMs = number(-7 * DAY_MS, 7 * DAY_MS, 'milliseconds within a week either way')
 export const signedTime = z.union([signedMs, range(signedMs, millisecondsEach)], {
-  error: 'milliseconds, negative for backwards, or [from, to] between which they are drawn',
+  error: 'milliseconds, negative for backwards, or [from, to] for a random time in that range',
 })
 
 export const choice = z

@@ -35,19 +35,19 @@ const ruleSwitches = z.strictObject(
   ]),
 )
 
-const nodes = whole(2, 100_000).describe('Members at the beginning.')
+const nodes = whole(2, 100_000).describe('The initial number of members.')
 
 /** The fields that both kinds of scenario file may have. Command-line flags override them. */
 const common = {
   $schema: z.string().optional().describe('Where an editor finds this schema.'),
-  profile: oneOf(['lan', 'wan', 'local']).optional().describe('Settings to start from.'),
+  profile: oneOf(['lan', 'wan', 'local']).optional().describe('The preset of gossip settings.'),
   settings: settings.optional().describe('Single settings that replace those of the profile.'),
   rules: z
     .union([oneOf(ruleSets), ruleSwitches], {
       error: `one of ${ruleSets.join(', ')}, or an object of switches (${Object.keys(ourRules).join(', ')})`,
     })
     .optional()
-    .describe("Whose protocol runs: this project's, Go's, or SWIM without Lifeguard."),
+    .describe("The protocol variant: this project's, Go's, or SWIM without Lifeguard."),
   network: networkSchema.optional().describe('The network conditions for all members.'),
 }
 
@@ -56,14 +56,16 @@ const scenarioNames = namedScenarios.map(({ name }) => name) as [string, ...stri
 /** The schema of a file that runs a named scenario with different settings. */
 export const variantSchema = z.strictObject({
   ...common,
-  scenario: oneOf(scenarioNames).optional().describe('A scenario of the list. Default: crash.'),
+  scenario: oneOf(scenarioNames)
+    .optional()
+    .describe('The name of a built-in scenario. Default: crash.'),
   nodes: nodes.optional(),
 })
 
 /** The schema of a file that defines a scenario with its own steps. */
 export const fileSchema = z.strictObject({
   ...common,
-  name: text(100).describe('What the reports call it.'),
+  name: text(100).describe('The name of the scenario in reports.'),
   nodes,
   mode: oneOf(['bytes', 'messages']).optional(),
   start: oneOf(['joined', 'bootstrap'])
@@ -77,7 +79,9 @@ export const fileSchema = z.strictObject({
     .array(stepSchema, { error: 'a list of steps' })
     .max(10_000, 'at most 10000 steps')
     .optional()
-    .describe('What happens, in milliseconds from the beginning of the faults.'),
+    .describe(
+      'The faults and other steps. Their times are in milliseconds from the start of the faults.',
+    ),
   safetyMs: durationMs.describe('How long faults last; after that the network is healed.'),
   livenessMs: durationMs
     .optional()

@@ -16,7 +16,7 @@ const bytes = whole(0, 1 << 20).optional()
 const at = time
 const who = choice
 const forMs = time.optional()
-const everyMs = durationMs.min(1, 'milliseconds from 1 on')
+const everyMs = durationMs.min(1, 'at least 1 millisecond')
 const stops = oneOf(['process', 'traffic']).optional()
 
 function step<const Name extends string, Shape extends z.ZodRawShape>(name: Name, shape: Shape) {

@@ -2,14 +2,14 @@ import { namedScenario, shareOf } from './named-scenario.ts'
 
 export const crash = namedScenario(
   'crash',
-  'A whole host dies (for a killed process, see `hearsay sim kill`): how soon do the others know?',
+  'A whole host dies (for a killed process, see `hearsay sim --scenario kill`): how soon is that detected?',
   60_000,
   () => ({ steps: [{ at: [1_000, 3_000], do: 'crash', who: { draw: 1 } }] }),
 )
 
 export const kill = namedScenario(
   'kill',
-  'One process is killed, and its host lives on: how soon do all know?',
+  'One process is killed, but its host keeps running: how soon does every member notice?',
   20_000,
   ({ nodes }) => {
     // To detect a killed process quickly, members keep idle connections to a few peers and wait for
@@ -22,7 +22,7 @@ export const kill = namedScenario(
 
 export const crashMany = namedScenario(
   'crash-many',
-  'A tenth of the members crash at once (a rack, a zone): when do the others know of all of them?',
+  'A tenth of the members crash at once (a rack, a zone): how soon are all the crashes detected?',
   90_000,
   ({ nodes }) => ({
     steps: [{ at: [1_000, 3_000], do: 'crash', who: { draw: shareOf(nodes, 0.1) } }],
@@ -31,14 +31,14 @@ export const crashMany = namedScenario(
 
 export const restartAll = namedScenario(
   'restart-all',
-  'Everything is restarted within two seconds, and nobody remembers anybody: when do all know all again?',
+  'All members restart within two seconds, with empty member lists: how soon are the lists complete again?',
   60_000,
   () => ({ steps: [{ at: 2_000, do: 'restart-all', downMs: [500, 1_000], staggerMs: 2_000 }] }),
 )
 
 export const churn = namedScenario(
   'churn',
-  'Members come, leave and crash all the time (autoscaling, spot instances): do the views keep up?',
+  'Members keep joining, leaving and crashing (autoscaling, spot instances): do the member lists keep up?',
   120_000,
   ({ nodes }, forMs) => {
     const count = shareOf(nodes, 0.02)

@@ -2,7 +2,7 @@ import { namedScenario, shareOf } from './named-scenario.ts'
 
 export const partition = namedScenario(
   'partition',
-  'A third of the members are cut off for a minute: when do all agree again once it heals?',
+  'A third of the members are cut off for a minute: how soon do the member lists converge afterwards?',
   75_000,
   (_request, forMs) => ({
     steps: [
@@ -19,7 +19,7 @@ export const partition = namedScenario(
 
 export const flipFlop = namedScenario(
   'flip-flop',
-  'One in a hundred hears nothing for 20 s, then hears for 20 s, again and again: is anybody healthy removed?',
+  'One member in a hundred receives no packets for 20 s out of every 40 s: is any healthy member removed?',
   300_000,
   ({ nodes }) => ({
     steps: [
@@ -38,7 +38,7 @@ export const flipFlop = namedScenario(
 
 export const oneWayLoss = namedScenario(
   'one-way-loss',
-  'One in a hundred loses 80 % of what it sends: is it removed, does it come and go, is anybody healthy removed?',
+  'One member in a hundred loses 80 % of its outgoing packets: is it removed, does it flap, and is any healthy member removed?',
   300_000,
   ({ nodes }) => ({
     steps: [
@@ -49,7 +49,7 @@ export const oneWayLoss = namedScenario(
 
 export const topics = namedScenario(
   'topics',
-  'Three members publish while one crashes, one stands still and some are cut off: who misses what?',
+  'Three members publish while one crashes, one pauses and some are cut off: do subscribers miss messages?',
   60_000,
   ({ nodes }, forMs) => ({
     steps: [

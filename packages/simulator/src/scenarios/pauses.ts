@@ -2,7 +2,7 @@ import { namedScenario, shareOf } from './named-scenario.ts'
 
 export const lifeguardThreshold = namedScenario(
   'lifeguard-threshold',
-  'One in eight stands still once, for up to 32 s: how long must a pause be until it is failed, and is it the only one?',
+  'One member in eight pauses once, for up to 32 s: which pauses count as failures, and are other members affected?',
   120_000,
   ({ nodes }) => ({
     steps: [
@@ -13,7 +13,7 @@ export const lifeguardThreshold = namedScenario(
 
 export const lifeguardInterval = namedScenario(
   'lifeguard-interval',
-  'One in eight keeps standing still for 8 s and running for 64 ms, as with starved processors: who is wrongly failed?',
+  'One member in eight is starved of CPU, and runs for only 64 ms every 8 s: which members are wrongly declared failed?',
   120_000,
   ({ nodes }, forMs) => ({
     steps: [
@@ -31,7 +31,7 @@ export const lifeguardInterval = namedScenario(
 
 export const pauseGc = namedScenario(
   'pause-gc',
-  'Every member stands still for 50 ms to 3 s now and then (garbage collection, a long JSON.parse): is anybody failed?',
+  'Every member pauses for 50 ms to 3 s now and then (garbage collection, a long JSON.parse): is any member declared failed?',
   120_000,
   (_request, forMs) => ({
     steps: [

@@ -2,14 +2,14 @@ import { namedScenario } from './named-scenario.ts'
 
 export const bootstrap = namedScenario(
   'bootstrap',
-  'All members start at once and join the first one: when does every one of them know all?',
+  'All members start at once and join the first one: how soon is every member list complete?',
   60_000,
   () => ({ start: 'bootstrap', steps: [] }),
 )
 
 export const spread = namedScenario(
   'spread',
-  'Ten members each broadcast a message, and all relay it, which list.broadcast alone does not do: how soon has it reached half of the members, 99 %, all?',
+  'Ten members each broadcast a message, and all relay it, which list.broadcast alone does not do: how soon has it reached 50 %, 99 % and 100 % of the members?',
   30_000,
   () => ({
     steps: Array.from({ length: 10 }, (_, index) => {
@@ -21,14 +21,14 @@ export const spread = namedScenario(
 
 export const steady = namedScenario(
   'steady',
-  'Nothing happens but what the network does: what does it cost, and is anybody wrongly failed?',
+  'The cluster is idle: how much traffic does it cause, and is any member wrongly declared failed?',
   120_000,
   () => ({ steps: [] }),
 )
 
 export const rollingUpgrade = namedScenario(
   'rolling-upgrade',
-  'One member after the other leaves, is upgraded and comes back: do the views follow?',
+  'Each member in turn leaves, is upgraded and rejoins: do the member lists converge?',
   120_000,
   ({ nodes }, forMs) => ({
     steps: [

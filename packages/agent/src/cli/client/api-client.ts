@@ -194,7 +194,11 @@ export function fitsPath(name: string): boolean {
 export function namePath(name: string): string {
   if (!fitsPath(name)) {
     throw name === ''
-      ? usageFailure('The name is empty.', 'If it comes from a variable, set that.', 'ERR_NAME')
+      ? usageFailure(
+          'The name is empty.',
+          'If the name comes from a variable, check that the variable is set.',
+          'ERR_NAME',
+        )
       : usageFailure(`The command line cannot use the name "${name}".`, undefined, 'ERR_NAME')
   }
   // A name may contain bytes that are not UTF-8, so we encode it byte by byte.

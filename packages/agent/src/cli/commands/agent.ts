@@ -19,17 +19,17 @@ const flags = {
 
 export const agent = command({
   description:
-    'Events go to stdout, one JSON object per line (readable lines on a terminal), the log to stderr. On SIGINT or SIGTERM the agent says goodbye and exits with 0; a second signal ends it at once.',
+    'Events go to stdout, one JSON object per line (readable lines on a terminal), the log to stderr. On SIGINT, SIGTERM or SIGHUP, the agent leaves the cluster and exits with 0. A further SIGINT or SIGTERM stops it immediately.',
   flags,
   examples: [
-    ['hearsay agent', 'a first member, on this machine alone'],
+    ['hearsay agent', 'start a first member, reachable only from this machine'],
     [
       'hearsay agent --join 127.0.0.1:7946',
-      'one more; ports that are taken are replaced by free ones',
+      'add a member; it picks free ports if the defaults are taken',
     ],
     [
       'hearsay agent --bind 10.0.0.5 --keyring-file keys.json --check',
-      'what would be in effect, and where each value comes from',
+      'show the configuration and the source of each value',
     ],
   ],
   streams: ({ check }) => !check,

@@ -29,19 +29,16 @@ const sections: Readonly<Record<string, Section>> = {
       () => import('./cluster.ts'),
     ],
     join: ['make an agent join other members', membership],
-    leave: ['make an agent say goodbye to the cluster and end', membership],
-    forget: ['say that a failed member is gone for good', membership],
+    leave: ['make an agent leave the cluster and exit', membership],
+    forget: ['remove a failed member that will not return', membership],
   },
   'See the cluster and find problems:': {
     members: ['list the members that an agent knows', () => import('./members.ts')],
-    doctor: [
-      'say what is wrong in the cluster, and what to do about it',
-      () => import('./doctor.ts'),
-    ],
-    top: ['watch the cluster live: what is wrong, and who sees whom', () => import('./top.ts')],
-    events: ['print what happens in the cluster, as it happens', () => import('./events.ts')],
+    doctor: ['diagnose the cluster, and suggest fixes', () => import('./doctor.ts')],
+    top: ['watch the members and their problems live', () => import('./top.ts')],
+    events: ["print the cluster's events as they happen", () => import('./events.ts')],
     ping: ['ping a member from an agent, and print the round trip', messages],
-    inspect: ['explain packets: captures, hex or files', () => import('./inspect.ts')],
+    inspect: ['decode gossip packets from a capture, a file or hex', () => import('./inspect.ts')],
   },
   'Keys and values:': {
     'kv get': ['print the value of a key', () => import('./kv-get.ts')],
@@ -52,31 +49,31 @@ const sections: Readonly<Record<string, Section>> = {
     'kv export': ['save all keys to a file', kvBackup],
     'kv import': ['write the keys of an exported file', kvBackup],
   },
-  'Look into an application:': {
-    locks: ['list who holds each lock, since when, and how many wait', work],
+  'Inspect an application:': {
+    locks: ['list locks, with their holders and waiting calls', work],
     jobs: ['list the last runs of jobs, and where singletons run', work],
     objects: ['list where objects live, and which are stuck', work],
     'limit get': ['show how much a client has used of a rate limit', limit],
-    'limit reset': ['give a client its whole rate limit back', limit],
+    'limit reset': ["reset a client's rate limit", limit],
     'map list': ['list the keys and values of a map', map],
     'map get': ['print one value of a map', map],
     'map set': ['set a key of a map', map],
     'map del': ['delete a key of a map', map],
-    topics: ['list the busiest topics, with their messages a second', work],
+    topics: ['list the busiest topics, with messages per second', work],
   },
   'Send and receive messages:': {
     pub: ['publish a message on a topic', topics],
     sub: ['subscribe to a topic and print its messages', topics],
-    ask: ['ask a process and print its answer', topics],
+    ask: ['send a request to a process and print its answer', topics],
     broadcast: ['gossip a message to some of the members', messages],
     send: ['send a message to one member', messages],
   },
   'Encrypt gossip:': {
     'keys list': ['list the gossip keys of an agent by their ids', keys],
-    'keys add': ['add a gossip key that decrypts', keys],
+    'keys add': ['add a gossip key, for decryption only', keys],
     'keys use': ['encrypt with a gossip key from now on', keys],
     'keys remove': ['remove a gossip key that no longer encrypts', keys],
-    keygen: ['make a gossip key', () => import('./keygen.ts')],
+    keygen: ['generate a gossip key', () => import('./keygen.ts')],
   },
   'Other tools:': {
     sim: ['simulate a cluster: what will these settings do with N members?', sim],
@@ -132,8 +129,8 @@ export const groups: Readonly<Record<string, Group>> = {
     summary: "the application's rate limits: get, reset",
     guesses: [undefined, 'get'],
     examples: [
-      ['hearsay limit get logins 203.0.113.7', 'why this client is refused'],
-      ['hearsay limit reset logins 203.0.113.7', 'let it in again'],
+      ['hearsay limit get logins 203.0.113.7', 'show why this client is refused'],
+      ['hearsay limit reset logins 203.0.113.7', 'unblock the client'],
     ],
   },
   map: {
@@ -141,7 +138,7 @@ export const groups: Readonly<Record<string, Group>> = {
     guesses: ['list', 'get'],
     examples: [
       ['hearsay map list flags', 'the keys and values of cluster.map("flags")'],
-      ['hearsay map set flags checkout false', 'change one in every process'],
+      ['hearsay map set flags checkout false', 'change a value in every process'],
     ],
   },
   kv: {
@@ -149,14 +146,14 @@ export const groups: Readonly<Record<string, Group>> = {
     guesses: ['get'],
     examples: [
       ['hearsay kv put greeting hello', 'write a key on the agent at 127.0.0.1:4001'],
-      ['hearsay kv get greeting --http 127.0.0.1:4002', 'read it on another one'],
+      ['hearsay kv get greeting --http 127.0.0.1:4002', 'read the key on another agent'],
     ],
   },
   keys: {
     summary: 'change the gossip keys of a running agent: list, add, use, remove',
     examples: [
       ['hearsay keys list', 'the keys of the agent at 127.0.0.1:4001, by their ids'],
-      ['hearsay keygen | hearsay keys add -', 'a new key; the old one still encrypts'],
+      ['hearsay keygen | hearsay keys add -', 'add a new key; the old key still encrypts'],
     ],
   },
 }

@@ -29,7 +29,7 @@ export interface ClusterInvocation<Own extends Flags> extends ClientInvocation<O
 }
 
 export const limitFlags = {
-  limit: defaulted('N', 'list at most this many', wholeNumber(1, maxRows), '1000'),
+  limit: defaulted('N', 'the maximum number of rows', wholeNumber(1, maxRows), '1000'),
 }
 
 const joinMs = 10_000
@@ -60,7 +60,7 @@ export function clusterCommand<Own extends Flags, Input = undefined>(
   const { description = '', flags, readInput, run, ...others } = specification
   return command<ClientFlags<Own>>({
     ...others,
-    description: `${description} Without an agent, it joins the cluster for a moment, by the application's own variables.`,
+    description: `${description} Without an agent, the command briefly joins the cluster, using the application's environment variables.`,
     flags: { ...clientFlags, timeout: timeoutFlag('3s'), ...flags } as ClientFlags<Own>,
     run: async (invocation) => {
       const { output, resolved, io, values } = invocation

@@ -7,11 +7,11 @@ import { command } from './command.ts'
 
 const flags = {
   ...commonFlags,
-  nodes: defaulted('N', 'how many agents', wholeNumber(1, 64), '3'),
-  profile: choice('P', 'settings to start from', profileNames, 'local'),
+  nodes: defaulted('N', 'the number of agents', wholeNumber(1, 64), '3'),
+  profile: choice('P', 'preset of gossip settings', profileNames, 'local'),
   open: choice(
     'WHEN',
-    'the dashboard in a browser; auto: where there is a desktop',
+    'when to open the dashboard in a browser; auto opens it if there is a desktop',
     openChoices,
     'auto',
   ),
@@ -21,18 +21,25 @@ const flags = {
     ['native', 'go-example'],
     'native',
   ),
-  set: collected('NAME=VALUE', 'one setting, such as probeIntervalMs=500', readSettings),
+  set: collected(
+    'NAME=VALUE',
+    'change one gossip setting, such as probeIntervalMs=500',
+    readSettings,
+  ),
 }
 
 export const cluster = command({
   description:
-    'Starts the agents as processes on free ports, joins them, writes some keys at one and reads them at the others. Shows what each of them gets on the topic `demo`. Opens the page if there is a desktop, and shows a live table. Kill one and watch what happens. When you stop this command, it stops all agents.',
+    'Starts the agents as processes on free ports, joins them, writes some keys on one agent and reads them on the others. Shows the messages that each agent receives on the topic `demo`. Opens the dashboard if there is a desktop, and shows a live table. Kill an agent and watch what happens. When you stop this command, it stops all agents.',
   flags,
   examples: [
     ['hearsay cluster', 'three agents'],
     ['hearsay cluster --open never', 'no browser'],
-    ['hearsay cluster --kv go-example', 'three that share their keys with the Go example'],
-    ['hearsay cluster --nodes 5 --set probeIntervalMs=500', 'five that notice failures sooner'],
+    ['hearsay cluster --kv go-example', 'three agents that share their keys with the Go example'],
+    [
+      'hearsay cluster --nodes 5 --set probeIntervalMs=500',
+      'five agents that detect failures sooner',
+    ],
   ],
   streams: () => true,
   run: ({ output, io, values }) => {

@@ -13,13 +13,13 @@ import { withClientFlags } from './suggested-commands.ts'
 
 export const doctor = clusterCommand({
   description:
-    'Asks all members whom they see and what is stuck, tries to connect to those that are lost, and explains each problem with what to do next. Also lists where each singleton runs. Exits with 1 if something is certainly wrong, 3 if nobody answers, and otherwise 0. A notice, marked with !, may be intended and does not change the exit code.',
+    'Collects a report from every member, tries to connect to missing members, and explains each problem and how to fix it. Also lists where each singleton runs. Exits with 1 if something is certainly wrong, 3 if nobody answers, and otherwise 0. A notice, marked with !, may be intended and does not change the exit code.',
   // The default timeout is short, because a hung agent is one of the problems that `doctor` should
   // report.
   flags: { timeout: timeoutFlag('8s') },
   examples: [
-    ['hearsay doctor', 'what the agent at 127.0.0.1:4001 finds out'],
-    ['hearsay doctor -o ndjson | jq -r .text', 'the verdicts alone, one a line'],
+    ['hearsay doctor', 'diagnose through the agent at 127.0.0.1:4001'],
+    ['hearsay doctor -o ndjson | jq -r .text', 'print only the findings, one per line'],
   ],
   run: async (invocation) => {
     const { client, output, resolved, values, visitor } = invocation

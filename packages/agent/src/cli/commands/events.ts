@@ -7,9 +7,9 @@ import { clientCommand } from './command.ts'
 const names = eventSchema.options.flatMap(({ shape }) => shape.event.options as string[])
 
 const flags = {
-  replay: toggle('start with the events that the agent still has'),
-  only: single('EVENTS', 'only these, such as join,fail', someOf(names)),
-  count: single('N', 'exit after this many', wholeNumber(1, 1_000_000_000)),
+  replay: toggle("print the agent's stored events first"),
+  only: single('EVENTS', 'only these event types, such as join,fail', someOf(names)),
+  count: single('N', 'exit after this many events', wholeNumber(1, 1_000_000_000)),
   reconnect: reconnectFlag,
 }
 
@@ -18,8 +18,11 @@ export const events = clientCommand({
     'Exits with 0 when the agent leaves the cluster. If the connection breaks, the command reconnects and continues with the events that the agent kept.',
   flags,
   examples: [
-    ['hearsay events', 'everything from now on'],
-    ['hearsay events --replay --only join,fail,leave -o ndjson', 'who came and went, for a script'],
+    ['hearsay events', 'print all new events'],
+    [
+      'hearsay events --replay --only join,fail,leave -o ndjson',
+      'print membership changes as JSON lines',
+    ],
   ],
   streams: () => true,
   run: async ({ client, output, io: { interrupted }, values }) => {

@@ -22,7 +22,7 @@ const MAX_INPUT_BYTES = 500 * 1_048_576
 
 const flags = {
   ...commonFlags,
-  channel: choice('WHERE', 'where the bytes were seen', channels, 'packet'),
+  channel: choice('WHERE', 'the channel on which the bytes were captured', channels, 'packet'),
   key: repeated('K', 'gossip key to decrypt with, in base64 or hex', readKey, { secret: true }),
   label: single('L', 'cluster label, if the bytes do not start with it', (text) => text),
   onlyPort: repeated('N', 'only traffic to or from this port', readPort),
@@ -35,7 +35,10 @@ export const inspect = command({
   flags,
   examples: [
     ['hearsay inspect 0082a44e6f6465a16ba55365714e6f01', 'a ping'],
-    ['hearsay inspect --only-port 7946 capture.pcap', 'what tcpdump wrote, gossip alone'],
+    [
+      'hearsay inspect --only-port 7946 capture.pcap',
+      'decode only the gossip in a tcpdump capture',
+    ],
   ],
   streams: () => true,
   run: async (invocation) => {

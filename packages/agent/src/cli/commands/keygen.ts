@@ -13,7 +13,7 @@ export const keygen = command({
   },
   examples: [
     ['hearsay keygen', 'a key for AES-256'],
-    ['hearsay agent --key "$(hearsay keygen)"', 'an agent with a key of its own'],
+    ['hearsay agent --key "$(hearsay keygen)"', 'start an agent with a new key'],
   ],
   run: ({ output, values }) => {
     const key = Uint8Array.from(randomBytes(Number(values.bytes)))

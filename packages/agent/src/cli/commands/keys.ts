@@ -20,8 +20,8 @@ export const keysList = clientCommand({
     reveal: toggle('show the keys themselves; this works only if the agent requires a token'),
   },
   examples: [
-    ['hearsay keys list', 'ids, and which key encrypts'],
-    ['hearsay keys list --http 127.0.0.1:4002 -o json', "another agent's, for a script"],
+    ['hearsay keys list', 'list the key ids, and show which key encrypts'],
+    ['hearsay keys list --http 127.0.0.1:4002 -o json', "list another agent's keys as JSON"],
   ],
   run: async ({ client, output, values }) => {
     const path = values.reveal ? '/v1/keys?reveal' : '/v1/keys'
@@ -53,7 +53,7 @@ function changing(
 
 export const keysAdd = changing('add', { method: 'POST' }, [
   'hearsay keygen | hearsay keys add -',
-  'a new key that no process list shows',
+  'add a new key without exposing it to `ps`',
 ])
 
 export const keysUse = changing('use', { method: 'POST', primary: true }, [
@@ -63,7 +63,7 @@ export const keysUse = changing('use', { method: 'POST', primary: true }, [
 
 export const keysRemove = changing('remove', { method: 'DELETE' }, [
   'hearsay keys remove 46b8d8fae57da201',
-  'by its id',
+  'remove a key by its id',
 ])
 
 async function readOperand(operand = '', io: ProcessIo): Promise<string> {

@@ -21,12 +21,12 @@ interface Totals {
 
 type Lines = AsyncIterable<string | Buffer>
 
-const prefixFlag = single('TEXT', 'only keys that begin with it', (text) => text)
+const prefixFlag = single('TEXT', 'only keys with this prefix', (text) => text)
 
 export const kvExport = clientCommand({
   description:
     'Saves every key with its value and expiry time, also from agents of earlier releases. Writes that happen during the export may be missing from it. A file is replaced only when the export is complete.',
-  operands: [{ form: '[file]', meaning: 'the file to write; - or none: stdout' }],
+  operands: [{ form: '[file]', meaning: 'the file to write; omit it or use - for stdout' }],
   flags: {
     prefix: prefixFlag,
     allowIncomplete: toggle('export even if the agent knows that it may lack keys'),
@@ -34,7 +34,7 @@ export const kvExport = clientCommand({
   introducesAgent: true,
   examples: [
     ['hearsay kv export keys.ndjson', 'all keys of the agent at 127.0.0.1:4001'],
-    ['hearsay kv export config.ndjson --prefix config/', 'some of them'],
+    ['hearsay kv export config.ndjson --prefix config/', 'export only the keys under config/'],
   ],
   run: async (invocation) => {
     const { client, operands, output, io, values } = invocation
@@ -96,12 +96,20 @@ export const kvExport = clientCommand({
 export const kvImport = clientCommand({
   description:
     'Overwrites the keys that are in the file, and leaves all others alone. Keys that have expired since the export are skipped. A file is checked before the first write; a pipe is checked as it is read.',
-  operands: [{ form: '[file]', meaning: 'what `kv export` wrote, also gzipped; - or none: stdin' }],
+  operands: [
+    {
+      form: '[file]',
+      meaning: 'a file from `kv export`, plain or gzipped; omit it or use - for stdin',
+    },
+  ],
   flags: { prefix: prefixFlag },
   examples: [
-    ['hearsay kv import keys.ndjson', 'into the agent at 127.0.0.1:4001, and so everywhere'],
+    ['hearsay kv import keys.ndjson', 'import through the agent at 127.0.0.1:4001'],
     ['hearsay kv import keys.ndjson --prefix config/', 'restore only these keys'],
-    ['hearsay kv export | hearsay kv import --http 127.0.0.1:4002', 'from one cluster to another'],
+    [
+      'hearsay kv export | hearsay kv import --http 127.0.0.1:4002',
+      'copy the keys from one cluster to another',
+    ],
   ],
   run: async ({ client, operands: [file = '-'], output, resolved, io, values }) => {
     const { stdin, interrupted } = io

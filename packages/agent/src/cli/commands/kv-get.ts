@@ -9,8 +9,8 @@ export const kvGet = clientCommand({
     'Prints the value byte for byte. On a terminal, control characters are shown as escapes. With -o json you also get its version, and who wrote it when.',
   operands: [keyOperand],
   examples: [
-    ['hearsay kv get config/web > web.json', 'the bytes as they were put'],
-    ['hearsay kv get config/web -o json', 'with version and origin, for a script'],
+    ['hearsay kv get config/web > web.json', 'save the value to a file, unchanged'],
+    ['hearsay kv get config/web -o json', 'print JSON, with the version and the writer'],
   ],
   run: async ({ client, operands: [key = ''], output, values: { output: asked } }) => {
     const incoming = await client.open({ path: keyPath(key) })

@@ -12,8 +12,8 @@ import { pages } from '../client/kv-pages.ts'
 import { clientCommand } from './command.ts'
 
 const listFlags = {
-  prefix: single('TEXT', 'only keys that begin with it', (text) => text),
-  limit: single('N', 'list at most this many', wholeNumber(1, 1_000_000_000), {
+  prefix: single('TEXT', 'only keys with this prefix', (text) => text),
+  limit: single('N', 'the maximum number of rows', wholeNumber(1, 1_000_000_000), {
     defaultText: 'all',
   }),
   after: single('KEY', 'only keys that come after this one', (text) => text),
@@ -24,7 +24,10 @@ export const kvList = clientCommand({
   flags: listFlags,
   examples: [
     ['hearsay kv list', 'all keys on the agent at 127.0.0.1:4001'],
-    ['hearsay kv list config/ --limit 20 -o ndjson', 'some, an object a line'],
+    [
+      'hearsay kv list config/ --limit 20 -o ndjson',
+      'the first 20 keys under config/, one JSON object per line',
+    ],
   ],
   run: async ({ client, operands, output, resolved, values }) => {
     if (operands.length > 0 && resolved.origins.prefix.source === 'flag') {
@@ -57,20 +60,26 @@ function cells({ key, bytes, version, origin, modifiedAt, expiresAt }: KvEntryJs
 }
 
 const watchFlags = {
-  prefix: single('TEXT', 'all keys that begin with it', (text) => text),
+  prefix: single('TEXT', 'watch all keys with this prefix', (text) => text),
   replay: toggle('start with the current keys and values'),
-  since: single('ID', 'begin after this change, by its id in an earlier watch', (text) => text),
-  count: single('N', 'exit after this many', wholeNumber(1, 1_000_000_000)),
+  since: single(
+    'ID',
+    'resume after the change with this id, from an earlier watch',
+    (text) => text,
+  ),
+  count: single('N', 'exit after this many changes', wholeNumber(1, 1_000_000_000)),
   reconnect: reconnectFlag,
 }
 
 export const kvWatch = clientCommand({
   description:
     'If the connection breaks, the command reconnects and continues where it was. `reset` means that changes were missed or that you asked for everything: the whole state follows as puts, and the last of them is marked.',
-  operands: [{ form: '[key]', meaning: 'the key; none: all keys, or those with --prefix' }],
+  operands: [
+    { form: '[key]', meaning: 'the key; omit it to watch all keys, or those under --prefix' },
+  ],
   flags: watchFlags,
   examples: [
-    ['hearsay kv watch', 'everything that is written from now on'],
+    ['hearsay kv watch', 'print all new changes'],
     [
       'hearsay kv watch --prefix config/ --replay -o ndjson',
       'the current keys, then their changes',

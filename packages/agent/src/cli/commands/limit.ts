@@ -7,7 +7,7 @@ import { askPath, type ClusterInvocation, clusterCommand, noteSilent } from './c
 const operands = [
   {
     form: '<limiter>',
-    meaning: 'its name: that of cluster.limiter, of a store or a throttler, or a keyPrefix',
+    meaning: 'the name given to cluster.limiter, a store or a throttler, or a keyPrefix',
   },
   { form: '<key>', meaning: 'the client, such as its IP address' },
 ]
@@ -22,11 +22,11 @@ async function ask(
 }
 
 export const limitGet = clusterCommand({
-  description: 'It consumes nothing.',
+  description: 'The lookup does not count against the limit.',
   operands,
   examples: [
-    ['hearsay limit get logins 203.0.113.7', 'why this client is refused, and until when'],
-    ['hearsay limit get api 203.0.113.7 -o json', 'the same for a script'],
+    ['hearsay limit get logins 203.0.113.7', 'show why this client is refused, and until when'],
+    ['hearsay limit get api 203.0.113.7 -o json', 'print the usage as JSON'],
   ],
   run: async (invocation) => {
     const { silent, ...state } = await ask(invocation, 'GET')
@@ -48,8 +48,8 @@ export const limitReset = clusterCommand({
   description: 'It also lifts a block, and prints how much the client had used.',
   operands,
   examples: [
-    ['hearsay limit reset logins 203.0.113.7', 'let this client in again'],
-    ['hearsay limit reset default 203.0.113.7', "the same at every route of NestJS's throttler"],
+    ['hearsay limit reset logins 203.0.113.7', 'unblock this client'],
+    ['hearsay limit reset default 203.0.113.7', "unblock it on every route of NestJS's throttler"],
   ],
   run: async (invocation) => {
     const { silent, ...state } = await ask(invocation, 'DELETE')

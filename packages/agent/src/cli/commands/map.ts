@@ -20,11 +20,11 @@ const keyOperand = { form: '<key>', meaning: 'the key' }
 
 export const mapList = clusterCommand({
   description: 'A list ends after about 1 MiB of values.',
-  operands: [mapOperand, { form: '[prefix]', meaning: 'only keys that begin with this' }],
+  operands: [mapOperand, { form: '[prefix]', meaning: 'only keys with this prefix' }],
   flags: limitFlags,
   examples: [
     ['hearsay map list flags', 'all keys of cluster.map("flags"), with their values'],
-    ['hearsay map list shop:prices eu/ -o ndjson', 'some keys, an object a line'],
+    ['hearsay map list shop:prices eu/ -o ndjson', 'the keys under eu/, one JSON object per line'],
   ],
   run: async (invocation) => {
     const { client, operands, output, values } = invocation
@@ -45,7 +45,7 @@ export const mapGet = clusterCommand({
   operands: [mapOperand, keyOperand],
   examples: [
     ['hearsay map get flags checkout', 'the value of cluster.map("flags").get("checkout")'],
-    ['hearsay map get shop:prices eu/7 | jq .cents', 'one field of it'],
+    ['hearsay map get shop:prices eu/7 | jq .cents', 'one field of the value'],
   ],
   run: async (invocation) => {
     const { value } = await invocation.client.call(keyCall(invocation), mapEntrySchema.loose())
@@ -54,14 +54,17 @@ export const mapGet = clusterCommand({
 })
 
 export const mapSet = clusterCommand({
-  description: 'The value must be JSON, so a text needs its quotes.',
-  operands: [mapOperand, keyOperand, { form: '<json>', meaning: 'the value; -: stdin' }],
+  description: 'The value must be JSON, so a string needs quotes.',
+  operands: [mapOperand, keyOperand, { form: '<json>', meaning: 'the value, or - for stdin' }],
   flags: {
-    ttl: single('TIME', 'forget the key after this time', readDuration(1, kvLimits.ttlMs)),
+    ttl: single('TIME', 'the key expires after this time', readDuration(1, kvLimits.ttlMs)),
   },
   examples: [
     ['hearsay map set flags checkout false', 'turn a flag off in every process'],
-    [`hearsay map set flags banner '"Back at noon"' --ttl 2h`, 'a text that expires'],
+    [
+      `hearsay map set flags banner '"Back at noon"' --ttl 2h`,
+      'write a value that expires after two hours',
+    ],
   ],
   readInput: async ({ operands: [, , operand = ''], io: { interrupted, stdin } }) => {
     if (operand !== '-') return checkedJson(operand)
@@ -87,8 +90,8 @@ export const mapDel = clusterCommand({
   description: 'It exits with 1 if there is no such key.',
   operands: [mapOperand, keyOperand],
   examples: [
-    ['hearsay map del flags checkout', 'in every process'],
-    ['hearsay map del flags checkout -o json', 'and print the value that it had'],
+    ['hearsay map del flags checkout', 'delete the key in every process'],
+    ['hearsay map del flags checkout -o json', 'also print the previous value'],
   ],
   run: async (invocation) => {
     const { client, output } = invocation

@@ -17,11 +17,11 @@ const flags = {
 
 export const members = clientCommand({
   description:
-    'You see what this one agent sees. Failed members stay in the list until they come back or you dismiss them (hearsay forget).',
+    'Shows the member list of one agent. Failed members stay in the list until they come back or you dismiss them (hearsay forget).',
   flags,
   examples: [
-    ['hearsay members', 'who is there, as the agent at 127.0.0.1:4001 sees it'],
-    ['hearsay members --state failed,suspect -o json', 'who is in trouble, for a script'],
+    ['hearsay members', 'list the members that the agent at 127.0.0.1:4001 knows'],
+    ['hearsay members --state failed,suspect -o json', 'list failed and suspected members as JSON'],
   ],
   run: async ({ client, output, values: { state } }) => {
     const query = state === undefined ? '' : `?state=${state.join(',')}`

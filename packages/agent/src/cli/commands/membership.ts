@@ -17,8 +17,11 @@ export const join = clientCommand({
     joinTimeout: defaulted('TIME', 'how long to try to join', readDuration(1, 3_600_000), '10s'),
   },
   examples: [
-    ['hearsay join 127.0.0.1:7947', 'join the member there'],
-    ['hearsay join 10.0.0.1 db-3/10.0.0.2:7946 --join-timeout 3s', 'try two, for three seconds'],
+    ['hearsay join 127.0.0.1:7947', 'join the member at that address'],
+    [
+      'hearsay join 10.0.0.1 db-3/10.0.0.2:7946 --join-timeout 3s',
+      'try two addresses for up to three seconds',
+    ],
   ],
   run: async ({ client, operands, output, io, values: { joinTimeout } }) => {
     const addresses = operands.flatMap(splitList)
@@ -44,7 +47,7 @@ export const leave = clientCommand({
     'With --data-dir the agent also forgets the other members, so it does not rejoin by itself at its next start.',
   examples: [
     ['hearsay leave', 'the agent at 127.0.0.1:4001 leaves'],
-    ['hearsay leave --http 127.0.0.1:4002', 'another one does'],
+    ['hearsay leave --http 127.0.0.1:4002', 'another agent leaves'],
   ],
   run: async ({ client, output, io }) => {
     // The timeout is long, because the agent may have to hand its keys over to another member
@@ -59,11 +62,11 @@ export const leave = clientCommand({
 
 export const forget = clientCommand({
   description:
-    'Agents show a failed member until it comes back, and also a saved member that has been absent since their restart. Use this if it never will: then no agent shows it any more. If it does come back, it is a member again.',
+    'Agents show a failed member until it comes back, and also a saved member that has been absent since their restart. If the member is gone for good, this command removes it from all agents. It can still rejoin later.',
   operands: [{ form: '<member>', meaning: 'the name of a member that failed or is absent' }],
   examples: [
     ['hearsay forget node-2', 'node-2 is not coming back'],
-    ['hearsay forget node-2 --http 127.0.0.1:4002', 'the same, said to another agent'],
+    ['hearsay forget node-2 --http 127.0.0.1:4002', 'remove it through another agent'],
   ],
   run: async ({ client, operands: [name = ''], output }) => {
     const call = { method: 'DELETE', path: `/v1/members/${namePath(name)}` } as const

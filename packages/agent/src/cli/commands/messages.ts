@@ -10,14 +10,19 @@ import { clientCommand } from './command.ts'
 import { readMessage } from './input.ts'
 
 export const broadcast = clientCommand({
-  operands: [{ form: '[message]', meaning: 'the message; - or none: stdin, byte for byte' }],
+  operands: [
+    { form: '[message]', meaning: 'the message; omit it or use - to read stdin unchanged' },
+  ],
   flags: {
-    as: single('NAME', 'replace a broadcast of the same name that still waits', (text) => text),
+    as: single('NAME', 'replace a queued broadcast of the same name', (text) => text),
     wait: toggle('wait until all copies were sent'),
   },
   examples: [
-    ["hearsay broadcast 'deploy 42 begins'", 'a text for everybody'],
-    ['hearsay broadcast --as config --wait - < config.json', 'bytes that replace older ones'],
+    ["hearsay broadcast 'deploy 42 begins'", 'gossip a text message'],
+    [
+      'hearsay broadcast --as config --wait - < config.json',
+      'gossip a file, replacing the queued broadcast "config"',
+    ],
   ],
   run: async ({ client, operands, output, io, values }) => {
     const bytes = await readMessage(operands[0], io)
@@ -31,12 +36,12 @@ export const broadcast = clientCommand({
 export const send = clientCommand({
   operands: [
     { form: '<member>', meaning: "the member's name" },
-    { form: '[message]', meaning: 'the message; - or none: stdin, byte for byte' },
+    { form: '[message]', meaning: 'the message; omit it or use - to read stdin unchanged' },
   ],
   flags: { reliable: toggle('send over a stream instead of in a packet, which may get lost') },
   examples: [
-    ['hearsay send node-2 hello', 'one packet'],
-    ['hearsay send node-2 --reliable - < snapshot.bin', 'a file by stream'],
+    ['hearsay send node-2 hello', 'send the message in one packet'],
+    ['hearsay send node-2 --reliable - < snapshot.bin', 'send a file over TCP'],
   ],
   run: async ({ client, operands: [name = '', operand], output, io, values }) => {
     const bytes = await readMessage(operand, io)
@@ -50,12 +55,12 @@ export const send = clientCommand({
 export const ping = clientCommand({
   operands: [{ form: '<member>', meaning: "the member's name" }],
   flags: {
-    count: defaulted('N', 'how often', wholeNumber(1, 1_000_000), '1'),
+    count: defaulted('N', 'the number of pings', wholeNumber(1, 1_000_000), '1'),
     interval: defaulted('TIME', 'time between two pings', readDuration(10, 3_600_000), '1s'),
   },
   examples: [
     ['hearsay ping node-2', 'one ping from the agent at 127.0.0.1:4001'],
-    ['hearsay ping node-2 --count 5 --interval 200ms', 'five of them'],
+    ['hearsay ping node-2 --count 5 --interval 200ms', 'five pings, 200 ms apart'],
   ],
   streams: ({ count }) => count > 1,
   run: async ({ client, operands: [name = ''], output, io, values }) => {

@@ -22,12 +22,15 @@ const flags = {
 
 export const simReplay = command({
   description:
-    'The same version, scenario and seed give the same run to the byte, with the same hash. Use the same flags as for the first run. Exits with 1 if a check failed.',
+    'The same version, scenario and seed give exactly the same run, with the same hash. Use the same flags as for the first run. Exits with 1 if a check failed.',
   operands: [{ form: '<seed...>', meaning: 'seeds that `hearsay sim` printed' }],
   flags,
   examples: [
     ['hearsay sim replay 4711', 'the default scenario with that seed'],
-    ['hearsay sim replay 4711 --scenario churn --shrink small.json', 'and made smaller'],
+    [
+      'hearsay sim replay 4711 --scenario churn --shrink small.json',
+      'also reduce a failing run to a smaller scenario',
+    ],
   ],
   run: ({ values, operands, output, io }) => {
     const seeds = operands.map(readSeed)

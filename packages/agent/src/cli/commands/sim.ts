@@ -14,12 +14,12 @@ import { command } from './command.ts'
 export const sim = command({
   description:
     'Runs the same code as the agents in virtual time, on a simulated network with random faults. It prints the seed first, so that you can repeat a run. Every figure has a 95 % confidence interval. Exits with 1 if a check failed.',
-  operands: [{ form: '[file...]', meaning: 'after --compare: further files' }],
+  operands: [{ form: '[file...]', meaning: 'further files for --compare' }],
   flags: simFlags,
   examples: [
     ['hearsay sim --nodes 200 --loss 5%', 'how soon a crash is noticed when packets are lost'],
     ['hearsay sim --sweep probeIntervalMs=500,1000,2000', 'three settings side by side'],
-    ['hearsay sim --scenario partition --report report.html', 'with plots, as a page'],
+    ['hearsay sim --scenario partition --report report.html', 'write an HTML report with charts'],
   ],
   run: async ({ values, resolved, operands, output, io }): Promise<ExitCode> => {
     const { stderr, interrupted } = io
@@ -65,7 +65,7 @@ export const simList = command({
   flags: commonFlags,
   examples: [
     ['hearsay sim list', 'all scenarios'],
-    ['hearsay sim list -o json', 'for a script'],
+    ['hearsay sim list -o json', 'the same list as JSON'],
   ],
   run: ({ output }) => {
     const items: { name: string; answers: string; forMs?: number }[] = [

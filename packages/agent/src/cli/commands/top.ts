@@ -16,14 +16,17 @@ import { withClientFlags } from './suggested-commands.ts'
 
 export const top = clientCommand({
   description:
-    'Like `hearsay doctor`, but live. Press q to quit. If stdout is not a terminal, it prints the answer of GET /v1/view again and again, until no agent answers.',
+    'Like `hearsay doctor`, but live. Press q to quit. If stdout is not a terminal, it prints the answer of GET /v1/view at each interval, until the agent stops answering.',
   flags: {
     timeout: timeoutFlag('8s'),
     interval: defaulted('TIME', 'time between two updates', readDuration(500, 3_600_000), '1s'),
   },
   examples: [
-    ['hearsay top', 'as the agent at 127.0.0.1:4001 sees it'],
-    ['hearsay top --interval 5s --http 127.0.0.1:4002', 'another one, less often'],
+    ['hearsay top', 'watch through the agent at 127.0.0.1:4001'],
+    [
+      'hearsay top --interval 5s --http 127.0.0.1:4002',
+      'use another agent, and update every five seconds',
+    ],
   ],
   streams: () => true,
   run: async (invocation) => {

@@ -13,20 +13,20 @@ import { readAll, readJson, readLines, readText } from './input.ts'
 
 const pubFlags = {
   text: toggle('treat every message as text, even if it looks like JSON'),
-  bytes: toggle('all of stdin is one message of bytes'),
+  bytes: toggle('send all of stdin as one binary message'),
 }
 
 export const pub = clientCommand({
   description:
-    'Every process that subscribes gets it: applications that call joinCluster, and other agents. A message is JSON, or text without quotes. Each line of stdin is one message, sent at once.',
+    'Every subscriber receives the message: applications that call joinCluster, and other agents. A message is JSON, or text without quotes. Each line of stdin is one message, sent at once.',
   operands: [
     { form: '<topic>', meaning: 'the name of the topic' },
-    { form: '[data]', meaning: 'the message; - or none: each line of stdin' },
+    { form: '[data]', meaning: 'the message; omit it or use - to send each line of stdin' },
   ],
   flags: pubFlags,
   examples: [
-    [`hearsay pub prices '{"id":7,"cents":499}'`, 'an object'],
-    ['tail -f app.log | hearsay pub logs --text -', 'each line as it is written'],
+    [`hearsay pub prices '{"id":7,"cents":499}'`, 'publish a JSON object'],
+    ['tail -f app.log | hearsay pub logs --text -', 'publish each new line of a log'],
   ],
   run: async (invocation) => {
     const published = await publishAll(invocation)
@@ -92,12 +92,12 @@ const subFlags = {
 
 export const sub = clientCommand({
   description:
-    'Prints everything published from now on. `gap` means that messages may be missing: load again what you keep from this topic.',
+    'Prints everything published from now on. `gap` means that messages may be missing: reload any state that you derive from this topic.',
   operands: [{ form: '<topic>', meaning: 'the name of the topic' }],
   flags: subFlags,
   examples: [
-    ['hearsay sub prices -o ndjson', 'an object a line, with who published it'],
-    ['hearsay sub deploys --raw --count 1', 'wait for the next one, and print it'],
+    ['hearsay sub prices -o ndjson', 'one JSON object per line, with its publisher'],
+    ['hearsay sub deploys --raw --count 1', 'wait for the next message, and print it'],
   ],
   streams: () => true,
   run: async ({ client, operands: [topic = ''], output, io, values }) => {
@@ -142,8 +142,8 @@ const askFlags = {
   owner: single('KEY', 'ask the process that owns this key', (text) => text),
   any: toggle('ask any process that handles this name'),
   text: toggle('treat the data as text, even if it looks like JSON'),
-  bytes: toggle('the data is the bytes of stdin'),
-  raw: toggle('print a text without quotes'),
+  bytes: toggle('send stdin as binary data'),
+  raw: toggle('print a string without quotes'),
 }
 
 export const ask = clientCommand({
@@ -156,9 +156,9 @@ export const ask = clientCommand({
   ],
   flags: askFlags,
   examples: [
-    ['hearsay ask api-1 stock 7', 'the member api-1'],
-    [`hearsay ask --owner doc-1 edit '{"text":"hello"}'`, 'the member that keeps doc-1'],
-    ['hearsay ask --any resize --bytes - < large.png > small.png', 'bytes, both ways'],
+    ['hearsay ask api-1 stock 7', 'ask the member api-1'],
+    [`hearsay ask --owner doc-1 edit '{"text":"hello"}'`, 'ask the member that owns doc-1'],
+    ['hearsay ask --any resize --bytes - < large.png > small.png', 'send and receive binary data'],
   ],
   run: async (invocation) => {
     const { client, output, values } = invocation

@@ -59,11 +59,11 @@ function absence(sentence: string, silent: readonly string[]): string {
 
 export const locks = clusterCommand({
   description: 'Locks that have been held the longest come first.',
-  operands: [{ form: '[prefix]', meaning: 'only locks whose name begins with this' }],
+  operands: [{ form: '[prefix]', meaning: 'only locks whose name has this prefix' }],
   flags: limitFlags,
   examples: [
     ['hearsay locks', 'every lock that is held or waited for'],
-    ['hearsay locks invoice: -o ndjson', 'some of them, an object a line'],
+    ['hearsay locks invoice: -o ndjson', 'the locks with this prefix, one JSON object per line'],
   ],
   run: async (invocation) => {
     const { locks, silent } = await readOverview(invocation, ['locks'], invocation.operands[0])
@@ -82,12 +82,12 @@ export const objects = clusterCommand({
   description: 'Objects with the longest running call come first.',
   operands: [
     { form: '[type]', meaning: 'only objects of this type, or TYPE/ID as doctor prints it' },
-    { form: '[id]', meaning: 'only those whose id begins with this' },
+    { form: '[id]', meaning: 'only objects whose id has this prefix' },
   ],
   flags: limitFlags,
   examples: [
     ['hearsay objects', 'every open object'],
-    ['hearsay objects chat room-7', 'where one of them lives, and whether it is stuck'],
+    ['hearsay objects chat room-7', 'where one object lives, and whether it is stuck'],
   ],
   run: async (invocation) => {
     const [type, id] = invocation.operands
@@ -129,7 +129,7 @@ const marks: Readonly<Record<Run['outcome'], readonly [mark: string, hue: Hue]>>
 export const jobs = clusterCommand({
   description:
     'Lists the jobs of the adapters for node-cron and NestJS, and the singletons. With a name, it shows the last ten runs of that job.',
-  operands: [{ form: '[name]', meaning: 'only jobs and singletons whose name begins with this' }],
+  operands: [{ form: '[name]', meaning: 'only jobs and singletons whose name has this prefix' }],
   flags: limitFlags,
   examples: [
     ['hearsay jobs', 'the last run of each job, and where each singleton runs'],
@@ -195,8 +195,8 @@ function printJobs(output: Output, jobs: readonly Job[], isDetailed: boolean): v
 export const topics = clusterCommand({
   description: 'Every process counts its messages for one second.',
   examples: [
-    ['hearsay topics', 'the busiest first'],
-    ['hearsay topics -o ndjson | head -3', 'the top three, for a script'],
+    ['hearsay topics', 'all topics, the busiest first'],
+    ['hearsay topics -o ndjson | head -3', 'the three busiest topics, as JSON lines'],
   ],
   run: async (invocation) => {
     const { client, output } = invocation

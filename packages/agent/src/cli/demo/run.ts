@@ -115,6 +115,6 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     screen?.close()
   }
   if (interrupted.aborted) return exitCodes.done
-  output.narrate('No agent runs any more.')
+  output.narrate('All agents have exited.')
   return exitCodes.failed
 }

@@ -50,7 +50,7 @@ export function planOf(values: Values<typeof simFlags>, operands: readonly strin
 }
 
 export const swarmAnswers =
-  'Members, settings and faults are all drawn from the seed: does any checker fail?'
+  'The seed chooses the members, settings and faults at random: does any check fail?'
 
 function swarmPlan(
   values: Values<typeof simFlags>,

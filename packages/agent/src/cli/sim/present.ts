@@ -36,8 +36,11 @@ function presentTable(
     output.line(
       '\n★ marks the Pareto set: no other candidate is at least as good in latency, false positives and bytes, and better in one of them.',
     )
-  } else if (first !== undefined)
-    output.table(simulator.resultHeadings, first.results.map(simulator.resultCells))
+  } else if (first !== undefined) {
+    const rows = first.results.filter(({ figure, most }) => figure !== 'crashesMissed' || most > 0)
+    output.table(simulator.resultHeadings, rows.map(simulator.resultCells))
+    if (rows.length < first.results.length) output.line('\nEvery member noticed every crash.')
+  }
 }
 
 /**

@@ -23,63 +23,81 @@ export const MAX_SEED = 2 ** 32 - 1
 /** The flags that define the scenario. `hearsay sim` and `hearsay sim replay` share them. */
 export const scenarioFlags = {
   ...commonFlags,
-  nodes: single('N', 'how many members', wholeNumber(2, 100_000), {
-    defaultText: '100, or what the file says',
+  nodes: single('N', 'the number of members', wholeNumber(2, 100_000), {
+    defaultText: '100, unless the file sets it',
   }),
-  profile: single('P', 'settings to start from', oneOf(profileNames), {
+  profile: single('P', 'preset of gossip settings', oneOf(profileNames), {
     choices: profileNames,
-    defaultText: 'lan, or what the file says',
+    defaultText: 'lan, unless the file sets it',
   }),
-  set: collected('NAME=VALUE', 'one setting, such as probeIntervalMs=500', readSettings),
-  rules: single('R', "whose rules to follow: hearsay's, Go's or SWIM's", oneOf(ruleSets), {
+  set: collected(
+    'NAME=VALUE',
+    'change one gossip setting, such as probeIntervalMs=500',
+    readSettings,
+  ),
+  rules: single('R', "the protocol variant: hearsay's, Go's or plain SWIM", oneOf(ruleSets), {
     choices: ruleSets,
-    defaultText: 'ours, or what the file says',
+    defaultText: 'ours, unless the file sets it',
   }),
   scenario: defaulted(
     'NAME|FILE',
-    'what happens: a name of `hearsay sim list`, or a file of JSON',
+    'the scenario: a name from `hearsay sim list`, or a JSON file',
     (text) => text,
     'crash',
     { choices: [...namedScenarios.map(({ name }) => name), SWARM] },
   ),
-  loss: single('P', 'how many packets are lost: 0.05 or 5%', readLoss, {
+  loss: single('P', 'the packet loss, such as 0.05 or 5%', readLoss, {
     defaultText: 'none',
   }),
-  delay: single('MS[..MS]', 'how long a packet travels', readDelay, {
+  delay: single('MS[..MS]', 'the one-way delay of a packet', readDelay, {
     defaultText: '0.25ms..0.75ms',
   }),
   checkers: single(
     'WHICH',
     'whether to check that the protocol works; with none, a run ends when its faults end, and needs less memory',
     oneOf(['all', 'none']),
-    { choices: ['all', 'none'], defaultText: 'all, or what the file says' },
+    { choices: ['all', 'none'], defaultText: 'all, unless the file sets it' },
   ),
-  for: single('TIME', 'how long faults happen, in virtual time', readDuration(1_000, 86_400_000), {
-    defaultText: 'what the scenario says',
-  }),
+  for: single(
+    'TIME',
+    'how long the faults last, in virtual time',
+    readDuration(1_000, 86_400_000),
+    {
+      defaultText: 'set by the scenario',
+    },
+  ),
 }
 
 export const simFlags = {
   ...scenarioFlags,
-  seed: single('S', 'the first seed; each run has the next one', wholeNumber(0, MAX_SEED), {
-    defaultText: 'random, and printed first',
-  }),
-  runs: defaulted('R', 'runs, each with a seed of its own', wholeNumber(1, 100_000), '5'),
+  seed: single(
+    'S',
+    'the seed of the first run; each further run adds 1',
+    wholeNumber(0, MAX_SEED),
+    {
+      defaultText: 'random, and printed first',
+    },
+  ),
+  runs: defaulted('R', 'the number of runs, each with its own seed', wholeNumber(1, 100_000), '5'),
   sweep: repeated(
     'NAME=A,B,…',
-    'a setting with several values, side by side; repeat for every combination',
+    'compare several values of a setting; repeat the flag to try every combination',
     readSweep,
     { partsOf: (text) => text.split(/[\s,;]+(?=\w+=)/) },
   ),
   compare: repeated(
     'FILE FILE…',
-    'files side by side: scenarios, or settings for one of the list',
+    'compare files, each with a scenario or with settings for a built-in scenario',
     (text) => text,
     // Do not split at spaces, because a file name may contain them.
     { partsOf: (text) => text.split(/[,;]/).flatMap((path) => path.trim() || []) },
   ),
-  report: single('FILE.html', 'write a report: one file, works offline', (text) => text),
-  workers: single('N', 'runs at the same time', wholeNumber(1, 256), {
+  report: single(
+    'FILE.html',
+    'write a report as a single HTML file that works offline',
+    (text) => text,
+  ),
+  workers: single('N', 'the number of parallel runs', wholeNumber(1, 256), {
     defaultText: `one for each processor, ${availableParallelism()} here, as far as memory allows`,
   }),
   force: toggle('start even if there seems to be too little memory'),

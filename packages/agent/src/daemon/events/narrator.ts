@@ -45,7 +45,7 @@ export class Narrator {
     }
     const text = `${reached} of ${reached + errors.length} addresses could be joined.`
     if (reached === 0) {
-      this.log.warn(isTriedAgain ? `${text} They are tried again in the background.` : text)
+      this.log.warn(isTriedAgain ? `${text} The agent keeps trying in the background.` : text)
     } else if (this.logsEvents) this.log.info(text)
   }
 
@@ -72,17 +72,20 @@ function sentenceOf(event: MemberlistEvent): Sentence | undefined {
     case 'update':
       return ['debug', `${who(event.member)} changed.`]
     case 'suspect':
-      return ['warn', `${who(event.member)} is suspected to have failed, says ${event.from}.`]
+      return [
+        'warn',
+        `${who(event.member)} is suspected to have failed, according to ${event.from}.`,
+      ]
     case 'alive':
-      return ['info', `${who(event.member)} is alive after all.`]
+      return ['info', `${who(event.member)} is no longer suspected.`]
     case 'fail':
-      return ['warn', `${who(event.member)} failed, says ${event.from}.`]
+      return ['warn', `${who(event.member)} failed, according to ${event.from}.`]
     case 'leave':
       return ['info', `${who(event.member)} left.`]
     case 'forget':
       return ['debug', `${who(event.member)} is forgotten.`]
     case 'message':
-      return ['debug', `A message of ${event.bytes.length} bytes came by ${event.via}.`]
+      return ['debug', `A message of ${event.bytes.length} bytes arrived by ${event.via}.`]
     case 'conflict': {
       const names = `${who(event.other)} uses the name of ${who(event.existing)}.`
       return ['error', `${names} Names must be unique; rename one of them.`]
@@ -90,7 +93,7 @@ function sentenceOf(event: MemberlistEvent): Sentence | undefined {
     case 'health':
       return ['debug', `Local health is ${event.score} (0 is best).`]
     case 'pause':
-      return ['debug', `This process stood still for ${Math.round(event.pausedMs)} ms.`]
+      return ['debug', `This process was paused for ${Math.round(event.pausedMs)} ms.`]
     default:
       return undefined
   }

@@ -54,7 +54,7 @@ export function writeConditions(
     throw new HttpProblem('ERR_HEADER', 'If-None-Match takes * on a write.')
   }
   if (ifMatch !== undefined && ifNoneMatch !== undefined) {
-    throw new HttpProblem('ERR_HEADER', 'If-Match and If-None-Match exclude each other.')
+    throw new HttpProblem('ERR_HEADER', 'If-Match and If-None-Match cannot be combined.')
   }
   if (ifNoneMatch !== undefined) return { ifAbsent: true }
   if (ifMatch === undefined) return {}
