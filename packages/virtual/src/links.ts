@@ -71,6 +71,7 @@ export class VirtualLinkSockets implements LinkSockets {
 
   private pipeOf(socket: VirtualSocket): LinkPipe {
     let handler: PipeHandler | undefined
+    let arrivedBytes = 0
     const closed = (): void => {
       if (this.pipes.delete(pipe)) handler?.closed()
     }
@@ -78,10 +79,17 @@ export class VirtualLinkSockets implements LinkSockets {
       get waitingBytes() {
         return socket.waitingBytes
       },
+      get arrivedBytes() {
+        return arrivedBytes
+      },
       start: (given) => {
+        const read = frameReader(given)
         handler = given
         socket.start({
-          received: frameReader(given),
+          received: (piece) => {
+            arrivedBytes += piece.length
+            read(piece)
+          },
           drained: () => given.drained(),
           closed,
         })

@@ -7,7 +7,7 @@ import { Connection, type DialAttempt, Link, Peer } from './link.ts'
 /**
  * The highest version of the link protocol that we support. A link uses the highest common version.
  */
-const VERSION = 5
+const VERSION = 6
 /**
  * If two members dial each other at once, the member with the smaller name has priority. It loses
  * that priority once it has waited this long for an answer. See `isOurTurn` for the exceptions.
@@ -393,6 +393,7 @@ export class Connector {
 
   private end(now: number, link: Link): void {
     link.peer.link = undefined
+    link.peer.awaitedSince &&= Math.min(link.peer.awaitedSince, now)
     if (!this.exiting.has(link.connection)) link.connection.pipe.close()
     this.hooks.closed(now, link)
   }

@@ -100,6 +100,12 @@ interface Bodies {
   taken: { lane: number; bytes: number }
   ping: object
   /**
+   * Asks the peer to answer at once with `reached`, which confirms all earlier frames. `isSlow` says
+   * that the sender's data is waiting for a slow line. Both are sent from version 6 on.
+   */
+  checkpoint: { isSlow: boolean }
+  reached: object
+  /**
    * Whether the sender's application is behind in handling received messages. From version 2 on.
    */
   backlog: { hasBacklog: boolean }
@@ -201,6 +207,10 @@ function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
       return out.byte(15).byte(Number(frame.hasBacklog))
     case 'direct':
       return out.byte(19).raw(frame.data)
+    case 'checkpoint':
+      return out.byte(20).byte(Number(frame.isSlow))
+    case 'reached':
+      return out.byte(21)
     case 'bye':
       out.byte(14).byte(byeReasons.indexOf(frame.reason))
       return out.byte(Number(frame.isExiting === true))
@@ -276,6 +286,10 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       return { type: 'backlog', hasBacklog: from.byte() === 1 }
     case 19:
       return { type: 'direct', data: from.rest() }
+    case 20:
+      return { type: 'checkpoint', isSlow: from.byte() === 1 }
+    case 21:
+      return { type: 'reached' }
     default:
       return undefined
   }

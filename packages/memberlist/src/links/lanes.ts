@@ -1,5 +1,8 @@
-import { encodeFrame } from './frame.ts'
+import { Lane, type LargeFrame, type QueuedFrame } from './lane.ts'
 import type { LinkLimits } from './limits.ts'
+import type { LinkWindow } from './window.ts'
+
+export type { LargeFrame }
 
 /** A connection to a peer. The code that does the I/O for the links implements this interface. */
 export interface Pipe {
@@ -12,150 +15,190 @@ export interface Pipe {
    */
   write(frame: Uint8Array): void
   close(): void
+  /** Whether the connection is a Unix socket, so that there is no line to share. */
+  readonly isLocal?: boolean
+  /** Limits the size of TLS records. The peer can read nothing of a record until it has all of it. */
+  limitRecords?(bytes: number): void
 }
 
-/** A large frame that is sent in parts. `rest` has the bytes that are still unsent. */
-export interface LargeFrame {
-  rest: Uint8Array
-  isBegun: boolean
+/** The link that the lanes belong to. */
+interface LaneOwner {
+  readonly connection: { readonly pipe: Pipe }
+  readonly window: LinkWindow
+  readonly version: number
+  /** Asks the peer to confirm all that was written so far. */
+  checkpoint(now: number): void
 }
 
-const NOTHING = new Uint8Array(0)
-const LENGTH_BYTES = 4
+/** So many bytes of small requests and responses need not wait for room in the window. */
+const SPARE_BYTES = 1_024
 
 /**
- * A queue of frames that are sent in order, each split into parts. At most `windowBytes` are
- * unacknowledged at a time, which limits how long other frames on the connection have to wait.
- */
-class Lane {
-  waitingBytes = 0
-  private readonly frames: LargeFrame[] = []
-  private unacknowledged = 0
-  private readonly id: number
-  private readonly pipe: Pipe
-  private readonly limits: LinkLimits
-
-  constructor(id: number, pipe: Pipe, limits: LinkLimits) {
-    this.id = id
-    this.pipe = pipe
-    this.limits = limits
-  }
-
-  add(frame: Uint8Array): LargeFrame {
-    // Omit the length prefix, since each part states how many bytes are left.
-    const large = { rest: frame.subarray(LENGTH_BYTES), isBegun: false }
-    this.waitingBytes += large.rest.length
-    this.frames.push(large)
-    this.advance()
-    return large
-  }
-
-  /**
-   * Handles the peer's acknowledgement of `bytes` bytes. Returns false if fewer bytes were
-   * unacknowledged.
-   */
-  taken(bytes: number): boolean {
-    if (bytes > this.unacknowledged) return false
-    this.unacknowledged -= bytes
-    this.advance()
-    return true
-  }
-
-  cancel(large: LargeFrame): void {
-    const index = this.frames.indexOf(large)
-    if (index < 0) return
-    if (large.isBegun) this.send(0, NOTHING)
-    this.waitingBytes -= large.rest.length
-    this.frames.splice(index, 1)
-    this.advance()
-  }
-
-  private advance(): void {
-    const { partBytes, windowBytes } = this.limits
-    for (let [large] = this.frames; this.frames.length > 0; [large] = this.frames) {
-      const part = large.rest.subarray(0, partBytes)
-      if (this.unacknowledged + part.length > windowBytes) return
-      large.isBegun = true
-      large.rest = large.rest.subarray(part.length)
-      this.waitingBytes -= part.length
-      this.unacknowledged += part.length
-      this.send(large.rest.length, part)
-      if (large.rest.length > 0) continue
-      // Release the buffer, since a request may keep this object until its response arrives.
-      large.rest = NOTHING
-      this.frames.shift()
-    }
-  }
-
-  private send(left: number, data: Uint8Array): void {
-    this.pipe.write(encodeFrame({ type: 'part', lane: this.id, left, data }))
-  }
-}
-
-/**
- * Multiplexes frames on a connection, so that a large frame does not block the small ones. Small
- * frames are sent at once. Large frames are split into parts, on one of several lanes. Topics have
- * their own lane, in which a small frame waits for an earlier large one to keep the order.
+ * Multiplexes frames on a connection, within the link's window. Frames that do not fit wait in
+ * lanes, which take turns to send a piece: one lane for topics, one for small requests and
+ * responses, and the others for large ones.
+ *
+ * - Nothing overtakes a small request or response, since that may carry the writes to a map.
+ * - Topic frames keep their order. Other frames overtake a small one only on a slow line.
+ * - Any frame of another lane may overtake a large frame.
  */
 export class Lanes {
+  private readonly all: readonly Lane[]
   private readonly topics: Lane
-  private readonly others: readonly Lane[]
+  private readonly small: Lane
+  private readonly large: readonly Lane[]
+  private readonly link: LaneOwner
   private readonly pipe: Pipe
   private readonly limits: LinkLimits
+  private serial = 0
+  private turn = 0
+  private spareBytes = SPARE_BYTES
 
-  constructor(pipe: Pipe, limits: LinkLimits) {
-    this.pipe = pipe
+  constructor(link: LaneOwner, limits: LinkLimits) {
+    this.link = link
+    this.pipe = link.connection.pipe
     this.limits = limits
-    const lanes = Array.from({ length: limits.lanes }, (_, id) => new Lane(id, pipe, limits))
-    ;[this.topics, ...this.others] = lanes
+    this.all = Array.from({ length: laneCount(link.version, limits) }, (_, id) => new Lane(id))
+    this.topics = this.all[0]
+    this.large = this.all.slice(1, -1)
+    this.small = this.all[this.all.length - 1]
   }
 
   /** Writes a frame of a topic, in order with all earlier topic frames. */
-  writeInOrder(frame: Uint8Array): void {
-    if (this.isBehind || frame.length > 2 * this.limits.partBytes) this.topics.add(frame)
-    else this.pipe.write(frame)
+  writeInOrder(now: number, frame: Uint8Array): void {
+    if (this.fitsNow(frame)) this.emit(now, frame)
+    else this.enqueue(now, this.topics, frame)
   }
 
-  /** Writes a frame that needs no ordering. Returns its progress if it is sent in parts. */
-  write(frame: Uint8Array): LargeFrame | undefined {
-    if (frame.length <= 2 * this.limits.partBytes) {
-      this.pipe.write(frame)
-      return undefined
+  /** Writes a request or a response. Returns its progress if it is large. */
+  write(now: number, frame: Uint8Array): LargeFrame | undefined {
+    if (this.isLarge(frame)) {
+      const emptiest = this.large.reduce((one, other) =>
+        other.waitingBytes < one.waitingBytes ? other : one,
+      )
+      return this.enqueue(now, emptiest, frame)
     }
-    const emptiest = this.others.reduce((one, other) =>
-      other.waitingBytes < one.waitingBytes ? other : one,
-    )
-    return emptiest.add(frame)
+    if (this.fitsNow(frame)) this.emit(now, frame)
+    else if (frame.length <= this.spareBytes && this.isInOrder(this.serial + 1)) {
+      this.spareBytes -= frame.length
+      this.emit(now, frame)
+    } else this.enqueue(now, this.small, frame)
+    return undefined
   }
 
   /** Stops sending a frame that is not complete yet. */
-  cancel(large: LargeFrame): void {
-    for (const lane of this.others) lane.cancel(large)
+  cancel(now: number, large: LargeFrame): void {
+    for (const lane of this.large) {
+      const part = lane.cancel(large)
+      if (part !== undefined) this.emit(now, part)
+    }
+    this.advance(now)
   }
 
   /**
    * Handles the peer's acknowledgement of `bytes` bytes. Returns false if the lane does not exist,
    * or has fewer unacknowledged bytes than that.
    */
-  taken(lane: number, bytes: number): boolean {
-    return [this.topics, ...this.others].at(lane)?.taken(bytes) === true
+  taken(now: number, id: number, bytes: number): boolean {
+    const lane = this.all.at(id)
+    if (lane === undefined || bytes > lane.untakenBytes) return false
+    lane.untakenBytes -= bytes
+    this.advance(now)
+    return true
   }
 
-  /** Whether topic frames are queued until the peer acknowledges earlier parts. */
+  /** Sends queued frames while the window has room. */
+  advance(now: number): void {
+    const { all } = this
+    const { window } = this.link
+    for (let skipped = 0; skipped < all.length && window.hasRoom; skipped++) {
+      const lane = all[this.turn]
+      this.turn = (this.turn + 1) % all.length
+      // Small frames go on until they add up to a piece, so that each lane gets an equal share.
+      for (
+        let left = window.pieceBytes;
+        left > 0 && lane.first && this.maySend(lane, lane.first);
+      ) {
+        const bytes = lane.take(lane.first, window.pieceBytes)
+        this.emit(now, bytes)
+        left -= bytes.length
+        this.spareBytes = SPARE_BYTES
+        skipped = -1
+      }
+    }
+  }
+
+  /** Whether a large topic frame has not been sent completely. */
   get isBehind(): boolean {
-    return this.topics.waitingBytes > 0
+    return this.topics.largeFrames > 0
+  }
+
+  /** Whether the topics' lane should get no more frames for now. */
+  get isFull(): boolean {
+    return this.topics.waitingBytes >= this.limits.waitingBytes
+  }
+
+  /** The bytes that are queued in all lanes. */
+  get queuedBytes(): number {
+    return this.topics.waitingBytes + this.small.waitingBytes + this.waitingBytes
   }
 
   /** The bytes that are queued in all lanes and in the socket. */
   get unsentBytes(): number {
-    return this.topics.waitingBytes + this.waitingBytes + this.pipe.waitingBytes
+    return this.queuedBytes + this.pipe.waitingBytes
   }
 
-  /**
-   * The bytes queued in the lanes for requests and responses. The topic lane is not counted,
-   * because the limit on the publisher's message log covers it.
-   */
+  /** The bytes queued in the lanes for large requests and responses. */
   get waitingBytes(): number {
-    return this.others.reduce((sum, lane) => sum + lane.waitingBytes, 0)
+    return this.large.reduce((sum, lane) => sum + lane.waitingBytes, 0)
   }
+
+  private isLarge(frame: Uint8Array): boolean {
+    return frame.length > 2 * this.limits.partBytes
+  }
+
+  private fitsNow(frame: Uint8Array): boolean {
+    const { window } = this.link
+    const isNext = this.small.first === undefined && this.topics.first === undefined
+    return isNext && window.hasRoom && frame.length <= 2 * window.pieceBytes
+  }
+
+  private enqueue(now: number, lane: Lane, frame: Uint8Array): LargeFrame {
+    const queued = lane.add(frame, ++this.serial, this.isLarge(frame))
+    this.advance(now)
+    return queued
+  }
+
+  private maySend(lane: Lane, { serial, isLarge, rest, sentBytes }: QueuedFrame): boolean {
+    if (sentBytes === 0 && !this.isInOrder(serial)) return false
+    if (!isLarge) return true
+    const { window, version } = this.link
+    const { windowBytes } = this.limits
+    const bytes = Math.min(rest.length, window.pieceBytes)
+    if (lane.untakenBytes + bytes <= windowBytes) return true
+    // A distant peer needs more in flight. It accepts more than `windowBytes` of one frame only if
+    // it has reserved memory for the frame, which it shows by taking a part.
+    const isWelcome = sentBytes + bytes <= windowBytes || lane.untakenBytes < sentBytes
+    return version >= 6 && isWelcome && lane.untakenBytes + bytes <= window.distanceBytes
+  }
+
+  /** Whether no queued frame has to arrive before the frame with this serial. */
+  private isInOrder(serial: number): boolean {
+    const request = this.small.first
+    if (request !== undefined && request.serial < serial) return false
+    const topic = this.topics.first
+    return topic === undefined || topic.serial >= serial || topic.isLarge || this.link.window.isSlow
+  }
+
+  private emit(now: number, frame: Uint8Array): void {
+    const { link } = this
+    this.pipe.write(frame)
+    link.window.sent(frame.length)
+    if (link.window.needsCheckpoint) link.checkpoint(now)
+  }
+}
+
+/** Version 6 adds a lane for small requests. With an earlier peer, they get a lane of large ones. */
+export function laneCount(version: number, { lanes }: LinkLimits): number {
+  return version >= 6 ? lanes + 1 : lanes
 }

@@ -32,15 +32,27 @@ export const linkLimits = {
   /** The maximum size of a message's or request's headers. More is refused with ERR_TOO_LARGE. */
   headersBytes: 8 * 1024,
   /**
-   * A frame of more than twice this size is split into parts of this size, so that other frames can
-   * be sent between the parts. A `subscriptions` frame is never split.
+   * A frame of more than twice this size is large: it is always split into parts, and other frames
+   * may overtake it. Parts have this size, or less on a slow line. A `subscriptions` frame is never
+   * split.
    */
   partBytes: 64 * 1024,
   /**
-   * The maximum number of unacknowledged bytes in one lane (a queue of large frames). If a peer
-   * sends more, its link is closed.
+   * The maximum number of unacknowledged bytes of a frame for which the receiver has no memory yet.
+   * If a peer sends more, its link is closed.
    */
   windowBytes: 256 * 1024,
+  /** How many unconfirmed bytes a link may have in flight: when it is new, and at most. */
+  firstWindowBytes: 16 * 1024,
+  maxWindowBytes: 16 * 1024 * 1024,
+  /** The slowest line to a peer that the links are made for. We warn about a slower one. */
+  minKbitPerSecond: 64,
+  /**
+   * A link is closed if an incoming frame falls `trickleAfterMs` behind this rate, so that a peer
+   * cannot hold our memory for ever.
+   */
+  trickleKbitPerSecond: 4,
+  trickleAfterMs: 60_000,
   /**
    * How many large frames a link can carry at once in each direction. Each has its own queue (a
    * lane). All topics share one lane, to keep their order.
@@ -99,10 +111,15 @@ export const linkLimits = {
    */
   probeAfterMs: 500,
   /**
-   * After receiving this many bytes, we send a ping to show that we are still reading, unless we
-   * have just sent something else.
+   * A peer gets this much longer to answer a probe during a transfer on a slow line. Such a line
+   * drops packets, and TCP may then deliver nothing for seconds.
    */
-  acknowledgeBytes: 32 * 1024,
+  slowAnswerMs: 10_000,
+  /**
+   * After receiving this many bytes, we send a ping to show that we are still reading, unless we
+   * have just sent something else. From version 6 on, the peer sends checkpoints instead.
+   */
+  acknowledgeBytes: 4 * 1024,
   /** A peer that has not answered a probe or a dial for this long counts as unreachable. */
   overdueMs: 1_000,
   /** A peer that has not answered a probe or a dial for this long counts as lost. */

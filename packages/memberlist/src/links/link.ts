@@ -1,6 +1,8 @@
+import { Arrivals } from './arrivals.ts'
 import { encodeFrame, type OutgoingFrame } from './frame.ts'
 import { Lanes, type LargeFrame, type Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
+import { LinkWindow } from './window.ts'
 
 /**
  * The request id that is reserved for probes. A probe is an empty request, which peers of every
@@ -10,6 +12,8 @@ export const PROBE_ID = 0
 const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
 const PROBE = encodeFrame({ ...EMPTY, type: 'request', handler: '', key: undefined, timeoutMs: 0 })
 const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-handler' })
+/** The frames that wait for the link's window. All others steer the link, and are written at once. */
+const QUEUED = new Set<OutgoingFrame['type']>(['request', 'response', 'cancel', 'direct'])
 
 /** Another member, whether or not there is a link to it. */
 export class Peer {
@@ -29,7 +33,10 @@ export class Peer {
    * while the peer is not failing.
    */
   failingSince: number | undefined
-  /** When we dialled or probed the peer, if it has not answered since. */
+  /**
+   * When we dialled or probed the peer, if it has not answered since. On a slow line, `slowAnswerMs`
+   * is added.
+   */
   awaitedSince: number | undefined
   /** Whether the peer has left a dial or a probe unanswered for `overdueMs`. */
   isOverdue = false
@@ -43,6 +50,8 @@ export class Peer {
   stalls = { count: 0, at: 0 }
   /** Whether we have already warned that the peer is unreachable. */
   isReported = false
+  /** Whether we have already warned that the line to the peer is too slow. */
+  isReportedSlow = false
   /** The id of the peer's process, if it has published on one of our subscribed topics. */
   publisher: { readonly instanceId: string; isSilent: boolean } | undefined
   lastReceivedAt = 0
@@ -127,6 +136,8 @@ export class Link {
   readonly peer: Peer
   readonly connection: Connection
   readonly lanes: Lanes
+  readonly window: LinkWindow
+  readonly arrivals: Arrivals
   /** The id of the process at the other end. */
   readonly instanceId: string
   /**
@@ -152,6 +163,8 @@ export class Link {
   lastSentAt: number
   /** When the link last carried a frame other than a ping or a probe. */
   lastUsedAt: number
+  /** When a transfer in either direction last moved over a slow line. */
+  slowAt = Number.NEGATIVE_INFINITY
   sentBye = false
   /** Whether the peer has sent all of its initial subscriptions. */
   hasSubscribed = false
@@ -162,13 +175,14 @@ export class Link {
   /** The last backlog state that we reported to the peer. */
   sentBacklog = false
   probesAnswered = 0
+  checkpointsReached = 0
   /**
    * The total bytes passed to `sendInOrder`. Length prefixes are not counted, because `Lanes` does
    * not count them either.
    */
   givenBytes = 0
   private probesSent = 0
-  private bytesSinceProbe = 0
+  private checkpointsSent = 0
   private unacknowledgedBytes = 0
   private isTimed = false
   private readonly limits: LinkLimits
@@ -176,7 +190,11 @@ export class Link {
   constructor(connection: Connection, peer: Peer, now: number, limits: LinkLimits) {
     this.connection = connection
     this.limits = limits
-    this.lanes = new Lanes(connection.pipe, limits)
+    const { pipe } = connection
+    this.window = new LinkWindow(limits, now - connection.since, pipe.isLocal === true)
+    pipe.limitRecords?.(this.window.pieceBytes)
+    this.lanes = new Lanes(this, limits)
+    this.arrivals = new Arrivals(pipe, limits)
     this.peer = peer
     this.instanceId = connection.instanceId
     this.roundTripMs = now - connection.since
@@ -199,17 +217,23 @@ export class Link {
   send(now: number, frame: OutgoingFrame): LargeFrame | undefined {
     this.lastSentAt = now
     if (frame.type !== 'ping') this.lastUsedAt = now
-    const bytes = encodeFrame(frame)
-    const large = this.lanes.write(bytes)
-    this.probeIfFirstVersion(now, bytes)
-    return large
+    if (QUEUED.has(frame.type)) return this.lanes.write(now, encodeFrame(frame))
+    this.connection.send(frame)
+    return undefined
+  }
+
+  /** Sends a small encoded frame ahead of all that are waiting for the window. */
+  sendUrgent(now: number, frame: Uint8Array): void {
+    this.lastSentAt = now
+    this.lastUsedAt = now
+    this.connection.pipe.write(frame)
   }
 
   /** Like `send`, for a batch of requests or responses that is already encoded. */
   sendEncoded(now: number, frame: Uint8Array): LargeFrame | undefined {
     this.lastSentAt = now
     this.lastUsedAt = now
-    return this.lanes.write(frame)
+    return this.lanes.write(now, frame)
   }
 
   /**
@@ -220,8 +244,7 @@ export class Link {
     this.lastSentAt = now
     this.lastUsedAt = now
     this.givenBytes += frame.length - 4
-    this.lanes.writeInOrder(frame)
-    this.probeIfFirstVersion(now, frame)
+    this.lanes.writeInOrder(now, frame)
   }
 
   /**
@@ -229,14 +252,51 @@ export class Link {
    */
   probe(now: number): number {
     this.lastSentAt = now
-    this.bytesSinceProbe = 0
     this.connection.pipe.write(PROBE)
     return ++this.probesSent
   }
 
+  /**
+   * Answers a probe. The answer confirms the peer's subscriptions, so it follows their `position`
+   * frames. Before version 6 it cannot wait for them, since probes also serve as checkpoints.
+   */
   answerProbe(now: number): void {
     this.lastSentAt = now
-    this.connection.pipe.write(PROBE_ANSWER)
+    if (this.version >= 6) this.lanes.write(now, PROBE_ANSWER)
+    else this.connection.pipe.write(PROBE_ANSWER)
+  }
+
+  checkpoint(now: number): void {
+    const { window } = this
+    if (this.version < 6) window.addCheckpoint(now, this.probe(now))
+    else {
+      this.send(now, { type: 'checkpoint', isSlow: window.isSlow })
+      window.addCheckpoint(now, ++this.checkpointsSent)
+    }
+  }
+
+  /** Uses the room that the peer's latest answer has made in the window. Returns false if none. */
+  confirmed(now: number): boolean {
+    const { window, lanes } = this
+    const number = this.version < 6 ? this.probesAnswered : this.checkpointsReached
+    if (!window.confirm(now, number)) return false
+    if (window.isSlow) this.movedSlowly(now)
+    else if (lanes.queuedBytes > 0) this.peer.movedAt = now
+    this.connection.pipe.limitRecords?.(window.pieceBytes)
+    // A window that has shrunk may be filled by the bytes after the last checkpoint.
+    if (window.needsCheckpoint) this.checkpoint(now)
+    lanes.advance(now)
+    return true
+  }
+
+  movedSlowly(now: number): void {
+    this.slowAt = now
+    this.peer.movedAt = now
+  }
+
+  /** Whether a transfer was under way on a slow line when we last heard from the peer. */
+  get isSlow(): boolean {
+    return this.lastReceivedAt - this.slowAt < this.limits.unansweredMs
   }
 
   receivedSubscriptions(now: number, hasMore: boolean): void {
@@ -286,6 +346,7 @@ export class Link {
    * data that the peer is sending.
    */
   acknowledge(now: number, bytes: number): void {
+    if (this.version >= 6) return
     this.unacknowledgedBytes += bytes
     if (this.unacknowledgedBytes < this.limits.acknowledgeBytes) return
     this.unacknowledgedBytes = 0
@@ -293,26 +354,19 @@ export class Link {
   }
 
   /**
-   * Inserts liveness probes into our outgoing data if the peer uses version 1. Such a peer sends no
-   * pings while it reads, so only its replies to these probes show that it is alive.
-   */
-  private probeIfFirstVersion(now: number, frame: Uint8Array): void {
-    if (this.version >= 2) return
-    this.bytesSinceProbe += frame.length
-    if (this.bytesSinceProbe >= this.limits.acknowledgeBytes) this.probe(now)
-  }
-
-  /**
    * Whether nothing has arrived on the link for too long. If gossip also reports the peer as failed
-   * or left, one missed ping is enough.
+   * or left, one missed ping is enough, unless a saturated line may have dropped the gossip.
    */
   isSilent(now: number): boolean {
     const { silenceMs, pingAfterMs } = this.limits
-    return now - this.lastReceivedAt >= (this.peer.isPresent ? silenceMs : 1.5 * pingAfterMs)
+    return (
+      now - this.lastReceivedAt >=
+      (this.peer.isPresent || this.isSlow ? silenceMs : 1.5 * pingAfterMs)
+    )
   }
 
-  /** Whether all parts of large frames have been written to the socket. */
+  /** Whether all queued frames have been written to the socket. */
   get hasSentAllParts(): boolean {
-    return !this.lanes.isBehind && this.lanes.waitingBytes === 0
+    return this.lanes.queuedBytes === 0
   }
 }

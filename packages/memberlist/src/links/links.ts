@@ -34,6 +34,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   crowded(): void
   /** Reports that links to the peer keep stalling, although new ones open. */
   stalling(peer: string): void
+  /** Reports, once, that the line to the peer is slower than `limits.minKbitPerSecond`. */
+  slow?(peer: string, kbitPerSecond: number): void
   /** Reports that a peer's process has announced on its link that it is leaving the cluster. */
   bye?(peer: string, instanceId: string, isExiting: boolean): void
   /**
@@ -50,6 +52,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
 
 /** The longest time between two checks of all peers. */
 const WATCH_MS = 1_000
+/** On a slow line, headers, retransmissions and gossip may leave only this share for our data. */
+const PAYLOAD_SHARE = 0.6
 
 export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
   /** Overrides the limits, so that tests can use smaller ones. */
@@ -158,6 +162,9 @@ export class Links {
     this.connector.isExiting = isExiting
     this.connector.isLeaving = true
     for (const peer of this.connector.peers.values()) {
+      // The process may exit at any moment, and only what the kernel has by then still arrives.
+      peer.link?.window.lift()
+      peer.link?.lanes.advance(now)
       if (peer.link !== undefined) this.topics.pump(now, peer.link)
       // No link will open any more, so fail the requests that are waiting for one.
       else this.requests.lost(peer)
@@ -277,10 +284,8 @@ export class Links {
   /** Handles a frame on an open link. Returns false if the frame violates the protocol. */
   private handle(now: number, link: Link, frame: Frame): boolean {
     const { peer } = link
-    link.lastReceivedAt = now
-    if (peer.awaitedSince !== undefined) this.connector.answered(now, peer)
-    peer.lastReceivedAt = now
-    if (peer.publisher !== undefined) peer.publisher.isSilent = false
+    link.arrivals.hasFrame = true
+    this.heard(now, link)
     if ((frame.type === 'request' || frame.type === 'response') && frame.id === PROBE_ID) {
       this.handleProbe(now, link, frame.type)
       return true
@@ -299,10 +304,18 @@ export class Links {
         peer.movedAt = now
         return this.handlePart(now, link, frame)
       case 'taken':
-        if (!link.lanes.taken(frame.lane, frame.bytes)) return false
+        if (!link.lanes.taken(now, frame.lane, frame.bytes)) return false
         peer.movedAt = now
         this.topics.pump(now, link)
         this.topics.settle(now)
+        return true
+      case 'checkpoint':
+        if (frame.isSlow) link.movedSlowly(now)
+        link.send(now, { type: 'reached' })
+        return true
+      case 'reached':
+        link.checkpointsReached++
+        this.confirmed(now, link)
         return true
       case 'bye':
         if (frame.reason === 'leaving') this.handleGoodbye(now, link, frame.isExiting === true)
@@ -318,6 +331,36 @@ export class Links {
     }
   }
 
+  private heard(now: number, link: Link): void {
+    const { peer } = link
+    link.lastReceivedAt = now
+    if (peer.awaitedSince !== undefined) this.connector.answered(now, peer)
+    peer.lastReceivedAt = now
+    if (peer.publisher !== undefined) peer.publisher.isSilent = false
+  }
+
+  private confirmed(now: number, link: Link): void {
+    const { peer, lanes, window } = link
+    const wasWaiting = lanes.queuedBytes > 0
+    if (!link.confirmed(now) || !wasWaiting) return
+    this.topics.pump(now, link)
+    this.topics.settle(now)
+    const rate = window.kbitPerSecond
+    if (rate === undefined || rate >= PAYLOAD_SHARE * this.limits.minKbitPerSecond) return
+    if (!peer.isReportedSlow) this.effects.slow?.(peer.name, rate)
+    peer.isReportedSlow = true
+  }
+
+  /** Takes the bytes of an incomplete frame as a sign of life, and shows the peer that we read. */
+  private watchArrivals(now: number, link: Link): void {
+    if (link.arrivals.poll(now)) {
+      this.heard(now, link)
+      link.movedSlowly(now)
+      link.send(now, { type: 'ping' })
+    }
+    if (link.isSlow) this.alarm.watchAfter(now, this.limits.probeAfterMs)
+  }
+
   private handleGoodbye(now: number, link: Link, isExiting: boolean): void {
     const { peer, instanceId } = link
     if (isExiting) this.connector.awaitExit(now, link)
@@ -331,6 +374,7 @@ export class Links {
     if (type === 'request') link.answerProbe(now)
     else {
       link.probesAnswered++
+      this.confirmed(now, link)
       this.topics.subscriber.announce(now, link)
       this.topics.confirmations.settle(now)
     }
@@ -368,6 +412,7 @@ export class Links {
       return
     }
     if (link !== undefined) {
+      this.watchArrivals(now, link)
       this.topics.pump(now, link)
       if (link.isSilent(now) || now >= link.reopensAt) this.connector.drop(now, link)
       else if (now - link.lastSentAt >= this.limits.pingAfterMs) link.send(now, { type: 'ping' })

@@ -73,7 +73,7 @@ export class LinkLiveness {
       if (link.hasLasted) peer.resetFailures()
       if (this.isQuiet(now, link)) {
         link.probe(now)
-        peer.awaitedSince = now
+        peer.awaitedSince = now + (link.isSlow ? this.limits.slowAnswerMs : 0)
       }
       return Number.POSITIVE_INFINITY
     }

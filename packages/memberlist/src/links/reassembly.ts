@@ -1,5 +1,7 @@
 import { Buffer } from 'node:buffer'
+import { isTrickle } from './arrivals.ts'
 import type { FrameOf } from './frame.ts'
+import { laneCount } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 import type { Link } from './link.ts'
 import { ITEM_BYTES } from './requests/codec.ts'
@@ -15,6 +17,8 @@ interface PartialFrame {
   unacknowledged: number
   /** Whether memory is reserved for the whole frame. */
   hasRoom: boolean
+  /** When the memory was reserved. */
+  since: number
   lastPartAt: number
 }
 
@@ -49,7 +53,7 @@ export class Reassembly {
       this.end(now, known)
       return undefined
     }
-    const frame = known ?? this.begin(link, lane, left + data.length)
+    const frame = known ?? this.begin(now, link, lane, left + data.length)
     if (frame === undefined || data.length === 0 || left + data.length !== frame.left) {
       return false
     }
@@ -71,20 +75,25 @@ export class Reassembly {
   }
 
   /**
-   * Returns the links on which a peer has sent no further part of a frame for `silenceMs`. A frame
-   * that is waiting for memory does not count, since we are the ones who paused it.
+   * Returns the links on which a frame has not moved for `silenceMs`, or only trickles in. On a slow
+   * line, a frame may be waiting behind others that do move. A frame that is waiting for memory does
+   * not count, since we are the ones who paused it.
    */
-  stalled(now: number): Link[] {
-    return [...this.frames].flatMap(({ link, hasRoom, lastPartAt }) =>
-      hasRoom && now - lastPartAt >= this.limits.silenceMs ? link : [],
-    )
+  stalled(now: number): Set<Link> {
+    const { limits } = this
+    const links = new Set<Link>()
+    for (const { link, hasRoom, bytes, left, since, lastPartAt } of this.frames) {
+      const hasStopped = now - Math.max(lastPartAt, link.slowAt) >= limits.silenceMs
+      if (hasRoom && (hasStopped || isTrickle(bytes - left, now - since, limits))) links.add(link)
+    }
+    return links
   }
 
-  private begin(link: Link, lane: number, bytes: number): PartialFrame | undefined {
-    const { lanes, frameBytes, headersBytes } = this.limits
+  private begin(now: number, link: Link, lane: number, bytes: number): PartialFrame | undefined {
+    const { frameBytes, headersBytes } = this.limits
     // From version 3 on, a frame may also have headers and a few more bytes of framing.
     const maxBytes = frameBytes + (link.version < 3 ? 0 : headersBytes + ITEM_BYTES)
-    if (lane >= lanes || bytes > maxBytes) return undefined
+    if (lane >= laneCount(link.version, this.limits) || bytes > maxBytes) return undefined
     const frame: PartialFrame = {
       link,
       lane,
@@ -93,7 +102,8 @@ export class Reassembly {
       left: bytes,
       unacknowledged: 0,
       hasRoom: false,
-      lastPartAt: 0,
+      since: now,
+      lastPartAt: now,
     }
     this.frames.add(frame)
     this.makeRoom()
@@ -107,6 +117,7 @@ export class Reassembly {
     if (!frame.hasRoom) return
     this.reservedBytes -= frame.bytes
     for (const next of this.makeRoom()) {
+      next.since = now
       next.lastPartAt = now
       acknowledge(now, next)
     }

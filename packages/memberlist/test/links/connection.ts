@@ -10,8 +10,6 @@ const END = new Uint8Array(0)
 /** What an end is told, by its owner's choice of what to do. */
 export interface ConnectionHandler {
   received(bytes: Uint8Array): void
-  /** A slow line has delivered this many more bytes of a write that is still incomplete. */
-  receiving?(bytes: number): void
   /** The other end has read so much that nothing waits any more. */
   drained(): void
   closed(): void
@@ -61,6 +59,7 @@ export class ConnectionEnd {
   handler: ConnectionHandler | undefined
   other: ConnectionEnd | undefined
   isOpen = true
+  arrivedBytes = 0
   private readonly world: NetworkWorld
   /** What the other end has not read, in order. No bytes: the end of the stream. */
   private readonly sent: { at: number; bytes: Uint8Array | undefined; isLast: boolean }[] = []
@@ -168,10 +167,11 @@ export class ConnectionEnd {
     this.flow.resume()
   }
 
-  private read({ handler }: ConnectionEnd, piece: Uint8Array, isLast: boolean): void {
+  private read(other: ConnectionEnd, piece: Uint8Array, isLast: boolean): void {
     this.pieces.push(piece)
-    if (!isLast) return handler?.receiving?.(piece.length)
+    other.arrivedBytes += piece.length
+    if (!isLast) return
     const pieces = this.pieces.splice(0)
-    handler?.received(pieces.length === 1 ? piece : Buffer.concat(pieces))
+    other.handler?.received(pieces.length === 1 ? piece : Buffer.concat(pieces))
   }
 }

@@ -60,11 +60,11 @@ export class Network implements NetworkWorld {
   /** Each has its place in the network, whichever process has the name. */
   private readonly names: string[] = []
 
-  constructor(seed = 1, limits: Partial<LinkLimits> = {}) {
+  constructor(seed = 1, limits: Partial<LinkLimits> = {}, delayMs = [1, 20]) {
     const draws = new Generator(seed, 'links')
     this.random = () => draws.share()
     this.limits = { ...linkLimits, ...limits }
-    this.network = new VirtualNetwork({ ...defaultNetwork, delayMs: [1, 20] }, seed)
+    this.network = new VirtualNetwork({ ...defaultNetwork, delayMs }, seed)
     this.network.faults.add(this.cuts)
   }
 
@@ -143,6 +143,9 @@ export class Network implements NetworkWorld {
       get waitingBytes() {
         return end.waitingBytes
       },
+      get arrivedBytes() {
+        return end.arrivedBytes
+      },
       write: (frame) => {
         const content = decodeFrame(frame.subarray(4))
         const isBye = typeof content === 'object' && content.type === 'bye'
@@ -175,6 +178,7 @@ export class Process implements Host {
   readonly unreachable: string[] = []
   /** How often it said that its links take turns. */
   crowded = 0
+  readonly slow: { peer: string; kbitPerSecond: number }[] = []
   readonly outgrown: string[] = []
   /** When something came from whom. */
   readonly contacts: { readonly at: number; readonly from: string }[] = []
@@ -213,6 +217,7 @@ export class Process implements Host {
         outgrown: (peer) => {
           this.outgrown.push(peer)
         },
+        slow: (peer, kbitPerSecond) => this.slow.push({ peer, kbitPerSecond }),
         stalling: () => undefined,
         crowded: () => {
           this.crowded++

@@ -84,7 +84,7 @@ describe('a large request', () => {
 
 describe('a process that receives large frames from several peers at once', () => {
   it('reassembles as many as fit into memory, and makes the other peers wait', () => {
-    const { network, a, b, c } = meet()
+    const { network, a, b, c } = meet({ maxWindowBytes: 800 })
     b.ask('a', LARGE)
     c.ask('a', LARGE)
     network.run(100)

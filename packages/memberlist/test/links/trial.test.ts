@@ -48,8 +48,12 @@ describe('the randomized link tests catch an injected bug where', () => {
   })
 
   it("a topic's small frames overtake its large ones", () => {
-    vi.spyOn(Lanes.prototype, 'writeInOrder').mockImplementation(function (this: Lanes, frame) {
-      this.write(frame)
+    vi.spyOn(Lanes.prototype, 'writeInOrder').mockImplementation(function (
+      this: Lanes,
+      now,
+      frame,
+    ) {
+      this.write(now, frame)
     })
     expect(isNoticed()).toBe(true)
   })

@@ -180,7 +180,7 @@ function withdraw(now: number, pending: PendingRequest): boolean {
   const { id, link, large } = pending
   if (link === undefined) return true
   if (large !== undefined && isPartlyUnsent(pending)) {
-    link.lanes.cancel(large)
+    link.lanes.cancel(now, large)
     return true
   }
   link.send(now, { type: 'cancel', id })

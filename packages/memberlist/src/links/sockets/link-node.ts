@@ -64,7 +64,7 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
 
 /** @internal */
 export type LinkWarning =
-  /** A member is in the cluster, but links to it cannot be opened, or keep stalling. */
+  /** A member is in the cluster, but links to it cannot be opened, keep stalling or are too slow. */
   | 'links-blocked'
   /**
    * This member needs more links than the limit allows, or has more subscriptions than a peer with
@@ -161,6 +161,10 @@ export class LinkNode {
         stalling: (peer) => {
           const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
           options.warn('links-blocked', stallingText(peer, host), host, port)
+        },
+        slow: (peer, kbitPerSecond) => {
+          const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
+          options.warn('links-blocked', slowText(peer, host, kbitPerSecond), host, port)
         },
         crowded: () => options.warn('links-crowded', crowdedText()),
         outgrown: (peer) => options.warn('links-crowded', outgrownText(peer)),
@@ -467,7 +471,16 @@ function incompatibleText(peer: string, host: string): string {
 function stallingText(peer: string, host: string): string {
   return (
     `Connections to ${peer} at ${host} open and then stall, again and again, so messages and requests ` +
-    'are lost. Probably the network drops large packets: lower the MTU of both machines, or clamp the MSS.'
+    'are lost. Probably the network drops large packets: lower the MTU of both machines, or clamp the MSS. ' +
+    `Otherwise the line may be slower than the ${linkLimits.minKbitPerSecond} kbit/s that each peer needs.`
+  )
+}
+
+function slowText(peer: string, host: string, kbitPerSecond: number): string {
+  return (
+    `The line to ${peer} at ${host} is too slow: it carries about ${Math.ceil(kbitPerSecond)} kbit/s of our data, and ` +
+    `hearsay needs ${linkLimits.minKbitPerSecond} kbit/s for each peer. Requests may time out, and leases may be lost. ` +
+    'Send less data, or give this machine more bandwidth.'
   )
 }
 

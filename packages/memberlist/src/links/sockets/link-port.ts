@@ -34,9 +34,9 @@ export interface LinkPortCounters {
  */
 export class LinkPort implements LinkSockets {
   readonly counters: LinkPortCounters = { strangers: 0, silent: 0, crowdedOut: 0 }
-  private readonly server = this.newServer()
+  private readonly server = this.newServer(false)
   /** The Unix socket listener, for processes on the same machine. */
-  private readonly unixSocketServer = this.newServer()
+  private readonly unixSocketServer = this.newServer(true)
   private readonly secrets: LinkSecrets
   private readonly limits: LinkLimits
   /**
@@ -114,7 +114,8 @@ export class LinkPort implements LinkSockets {
       if (isDone) return
       isDone = true
       if (connected === undefined) socket.destroy()
-      done(connected && new SocketPipe(connected, secret.keyId.toString('hex'), name), errorCode)
+      const keyId = secret.keyId.toString('hex')
+      done(connected && new SocketPipe(connected, keyId, name, socket, 'path' in address), errorCode)
     }
     const fail = (error?: unknown): void => {
       if (error instanceof Error) errorCode = systemCode(error)
@@ -159,8 +160,8 @@ export class LinkPort implements LinkSockets {
     await Promise.all(closed)
   }
 
-  private newServer(): Server {
-    return createServer((socket) => this.admit(socket)).unref()
+  private newServer(isLocal: boolean): Server {
+    return createServer((socket) => this.admit(socket, isLocal)).unref()
   }
 
   private hold(socket: Socket): void {
@@ -169,7 +170,7 @@ export class LinkPort implements LinkSockets {
     socket.once('close', () => this.open.delete(socket))
   }
 
-  private admit(socket: Socket): void {
+  private admit(socket: Socket, isLocal: boolean): void {
     const { limits, unproven, counters } = this
     this.hold(socket)
     socket.on('error', () => undefined)
@@ -182,7 +183,8 @@ export class LinkPort implements LinkSockets {
       // Clear the preamble's timeout. TLS traffic does not reset it, so it would close the link.
       socket.setTimeout(0)
       const proven = readPreamble(preamble, this.secrets.accepted)
-      if (proven !== undefined && this.encrypt(socket, proven.secret, proven.handshake)) return
+      if (proven !== undefined && this.encrypt(socket, proven.secret, proven.handshake, isLocal))
+        return
       counters.strangers++
       socket.destroy()
     })
@@ -193,10 +195,15 @@ export class LinkPort implements LinkSockets {
    * Starts TLS if there is a key. Returns false if we do not support the requested kind of
    * handshake, or cannot start it.
    */
-  private encrypt(socket: Socket, { keyId, credentials }: LinkSecret, handshake: number): boolean {
+  private encrypt(
+    socket: Socket,
+    { keyId, credentials }: LinkSecret,
+    handshake: number,
+    isLocal: boolean,
+  ): boolean {
     const { handshakes, limits } = this
     const open = (link: Socket, name?: string): void => {
-      this.accepted(new SocketPipe(link, keyId.toString('hex'), name))
+      this.accepted(new SocketPipe(link, keyId.toString('hex'), name, socket, isLocal))
     }
     if (credentials === undefined) {
       open(socket)

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
+import type { TLSSocket } from 'node:tls'
 import { realTimers, systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
 import type { LinkPipe, PipeHandler, Tail } from './environment.ts'
@@ -10,7 +11,11 @@ import { FrameReader } from './frame-reader.ts'
 export class SocketPipe implements LinkPipe {
   /** The id of the key with which the connection was opened. */
   readonly keyId: string
-  private readonly socket: Socket
+  readonly isLocal: boolean
+  private readonly socket: Socket & Partial<Pick<TLSSocket, 'setMaxSendFragment'>>
+  /** The socket below TLS. */
+  private readonly raw: Socket
+  private recordBytes = MAX_RECORD_BYTES
   /**
    * A secret identifier of this connection, which only its two ends know. It is undefined if the
    * connection is not encrypted.
@@ -36,7 +41,9 @@ export class SocketPipe implements LinkPipe {
    */
   private isClosing = false
 
-  constructor(socket: Socket, keyId: string, name?: string) {
+  constructor(socket: Socket, keyId: string, name?: string, raw = socket, isLocal = false) {
+    this.raw = raw
+    this.isLocal = isLocal
     this.socket = socket
     this.reader = new FrameReader(socket, this.take)
     this.keyId = keyId
@@ -60,6 +67,21 @@ export class SocketPipe implements LinkPipe {
 
   get waitingBytes(): number {
     return this.queuedBytes + this.socket.writableLength
+  }
+
+  get arrivedBytes(): number {
+    return Math.max(this.receivedBytes, this.raw.bytesRead || 0)
+  }
+
+  limitRecords(bytes: number): void {
+    const recordBytes = Math.min(bytes + PIECE_HEAD_BYTES, MAX_RECORD_BYTES)
+    if (recordBytes === this.recordBytes || this.socket.destroyed) return
+    this.recordBytes = recordBytes
+    try {
+      this.socket.setMaxSendFragment?.(recordBytes)
+    } catch {
+      // Not every runtime implements this call. Full records only make the link's window coarser.
+    }
   }
 
   /**
@@ -218,6 +240,9 @@ export class SocketPipe implements LinkPipe {
 }
 
 const CLOSE_MS = 1_000
+const MAX_RECORD_BYTES = 16_384
+/** A record has this much room for the header of a part, and for the checkpoint after the part. */
+const PIECE_HEAD_BYTES = 32
 /** From this average frame size on, writing each frame separately is cheaper than concatenating. */
 const LARGE_FRAME_BYTES = 2_048
 const MAX_POLLS = 3

@@ -156,9 +156,8 @@ export class Publisher {
     // messages, which must be sent first.
     if (link.isAnnouncing && link.keepsOrder) return
     const { log } = this
-    const { pipe } = link.connection
     const waitingBytes = this.limits.waitingBytes + besideBytes
-    while (link.cursor < log.end && !link.lanes.isBehind && pipe.waitingBytes < waitingBytes) {
+    while (link.cursor < log.end && !link.lanes.isBehind && hasRoom(link, waitingBytes)) {
       if (link.cursor < log.start) {
         if (!this.reportOverrun(now, link, waitingBytes)) return
         link.cursor = log.start
@@ -219,7 +218,7 @@ export class Publisher {
   private reportOverrun(now: number, link: Link, waitingBytes: number): boolean {
     const { overrun } = this.subscriptionsOf(link)
     for (const subscription of overrun) {
-      if (link.connection.pipe.waitingBytes >= waitingBytes) return false
+      if (!hasRoom(link, waitingBytes)) return false
       overrun.delete(subscription)
       const { lastDropped, lastDroppedAt } = subscription.topic
       subscription.after = lastDropped
@@ -253,4 +252,8 @@ export class Publisher {
       this.forgottenAt = Math.max(this.forgottenAt ?? topic.lastDroppedAt, topic.lastDroppedAt)
     }
   }
+}
+
+function hasRoom({ lanes, connection }: Link, waitingBytes: number): boolean {
+  return !lanes.isFull && connection.pipe.waitingBytes < waitingBytes
 }

@@ -1,0 +1,150 @@
+import type { LinkLimits } from './limits.ts'
+
+/** A place in the link's output. The peer reports when it has read up to there. */
+interface Checkpoint {
+  readonly number: number
+  readonly offset: number
+  readonly sentAt: number
+}
+
+/** A period in which the confirmed bytes are counted. It begins with a confirmation. */
+interface Sample {
+  readonly since: number
+  /** The bytes that awaited confirmation when the sample began. */
+  readonly awaitedBytes: number
+  bytes: number
+}
+
+/** A sample lasts for one round trip and this long. */
+const SAMPLE_MS = 125
+/** A longer round trip is due to a blocked thread, and not to distance. */
+const MAX_ROUND_TRIP_MS = 1_000
+/** If the whole first window is confirmed within this time, the line is fast. */
+const BURST_MS = 10
+/** The line keeps up if this share of the awaited bytes is confirmed during a sample. */
+const KEPT_UP_SHARE = 0.75
+const PIECES_PER_WINDOW = 8
+/** The smallest piece fits into one packet, together with its checkpoint. */
+const MIN_PIECE_BYTES = 1_200
+const MIN_BYTES = 3 * MIN_PIECE_BYTES
+/** How long we watch a saturated line before we state its rate. */
+const RATE_MS = 20_000
+
+/**
+ * Decides how many unconfirmed bytes a link may have in flight. Nothing can overtake the bytes that
+ * the kernel has accepted, so there should be just enough of them to fill the line.
+ *
+ * The window is twice what the peer confirms during a sample. On a saturated line, that is the data
+ * of two round trips and a quarter of a second.
+ *
+ * The delay of a confirmation plays no part, because a busy event loop delays it just as a slow line
+ * does. But a busy process confirms everything in one burst, which widens the window, while a slow
+ * line spreads the confirmations out.
+ */
+export class LinkWindow {
+  private bytes: number
+  private sentBytes = 0
+  private confirmedBytes = 0
+  private lastOffset = 0
+  private readonly checkpoints: Checkpoint[] = []
+  private sample: Sample = { since: Number.NEGATIVE_INFINITY, awaitedBytes: 0, bytes: 0 }
+  private formerSampleBytes = 0
+  /** Describes the latest samples in a row that have left much of the data unconfirmed. */
+  private readonly saturation = { samples: 0, bytes: 0, durationMs: 0 }
+  private wasSlow = false
+  private isLifted = false
+  /** The shortest round trip so far. */
+  private roundTripMs: number
+  private readonly limits: LinkLimits
+
+  constructor(limits: LinkLimits, roundTripMs: number, isLocal: boolean) {
+    this.limits = limits
+    this.roundTripMs = isLocal ? 0 : Math.min(roundTripMs, MAX_ROUND_TRIP_MS)
+    this.bytes = isLocal ? limits.maxWindowBytes : limits.firstWindowBytes
+    if (isLocal) this.lift()
+  }
+
+  get hasRoom(): boolean {
+    return this.isLifted || this.sentBytes - this.confirmedBytes < this.bytes
+  }
+
+  /** The size of a part of a frame, and the distance between two checkpoints. */
+  get pieceBytes(): number {
+    const share = Math.floor(this.bytes / PIECES_PER_WINDOW)
+    return Math.min(Math.max(share, MIN_PIECE_BYTES), this.limits.partBytes)
+  }
+
+  /** The share of the window that is due to distance: the data of two round trips. */
+  get distanceBytes(): number {
+    return (this.bytes * this.roundTripMs) / (this.roundTripMs + SAMPLE_MS)
+  }
+
+  /** Whether the line is saturated, and so thin that queued data has a long wait. */
+  get isSlow(): boolean {
+    return this.saturation.samples > 1 && this.bytes < this.limits.waitingBytes
+  }
+
+  /** The rate of a line that has been saturated for a while, or else undefined. */
+  get kbitPerSecond(): number | undefined {
+    const { samples, bytes, durationMs } = this.saturation
+    return durationMs >= RATE_MS && samples > PIECES_PER_WINDOW
+      ? (8 * bytes) / durationMs
+      : undefined
+  }
+
+  get needsCheckpoint(): boolean {
+    return !this.isLifted && this.sentBytes - this.lastOffset >= this.pieceBytes
+  }
+
+  /** Removes the limit for good. */
+  lift(): void {
+    this.isLifted = true
+  }
+
+  sent(bytes: number): void {
+    this.sentBytes += bytes
+  }
+
+  addCheckpoint(now: number, number: number): void {
+    this.lastOffset = this.sentBytes
+    this.checkpoints.push({ number, offset: this.sentBytes, sentAt: now })
+  }
+
+  /** Handles the peer's answer with this number. Returns whether it confirms any bytes. */
+  confirm(now: number, number: number): boolean {
+    const checkpoint = this.checkpoints.at(0)
+    if (checkpoint === undefined || checkpoint.number > number) return false
+    this.checkpoints.shift()
+    this.roundTripMs = Math.min(this.roundTripMs, now - checkpoint.sentAt)
+    if (now - this.sample.since >= this.roundTripMs + SAMPLE_MS) this.nextSample(now)
+    const { sample, limits } = this
+    sample.bytes += checkpoint.offset - this.confirmedBytes
+    this.confirmedBytes = checkpoint.offset
+    this.bytes = Math.min(Math.max(this.bytes, 2 * sample.bytes), limits.maxWindowBytes)
+    if (sample.bytes < KEPT_UP_SHARE * sample.awaitedBytes) return true
+    this.saturation.samples = this.saturation.bytes = this.saturation.durationMs = 0
+    // Skip the first doublings on a fast line, since each costs a busy process a long turn. A line
+    // that has been slow is not trusted, because a retransmission also ends in a burst.
+    const isBurst =
+      now - sample.since <= BURST_MS && sample.bytes >= KEPT_UP_SHARE * limits.firstWindowBytes
+    if (isBurst && !this.wasSlow) this.bytes = Math.max(this.bytes, 2 * limits.partBytes)
+    return true
+  }
+
+  private nextSample(now: number): void {
+    const { sample, saturation } = this
+    if (sample.bytes < KEPT_UP_SHARE * sample.awaitedBytes) {
+      saturation.samples++
+      saturation.bytes += sample.bytes
+      saturation.durationMs += now - sample.since
+    }
+    // One poor sample proves nothing, since either thread may have been blocked in its middle.
+    if (saturation.samples > 1) {
+      const wanted = Math.max(2 * sample.bytes, 2 * this.formerSampleBytes, MIN_BYTES)
+      this.bytes = Math.min(this.bytes, wanted)
+    }
+    this.wasSlow ||= this.isSlow
+    this.formerSampleBytes = sample.bytes
+    this.sample = { since: now, awaitedBytes: this.lastOffset - this.confirmedBytes, bytes: 0 }
+  }
+}
