@@ -1,4 +1,5 @@
 import { kvLimits } from '../limits.ts'
+import { AnswerSize } from './answer-size.ts'
 import type { Write } from './write.ts'
 
 /** The state that a replica keeps about one other member. */
@@ -42,6 +43,7 @@ export class ReplicaPeer {
   pushed: number
   /** Other members' writes that we pushed to the peer because they had replaced ours. */
   readonly relayed = new WeakSet<Write>()
+  readonly answerSize = new AnswerSize()
   isPushing = false
   lastPushAt = Number.NEGATIVE_INFINITY
   /**

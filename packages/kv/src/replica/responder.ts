@@ -1,6 +1,7 @@
 import { kvLimits } from '../limits.ts'
 import { type KvMessage, type MessageOf, type Responder, WANTS_EVIDENCE } from '../wire/message.ts'
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
+import type { AnswerSize } from './answer-size.ts'
 import type { Batches } from './batches.ts'
 import type { WriteConfirmations } from './confirmations.ts'
 import type { PendingAnswer, ReplicaCore, ReplicaRequest } from './core.ts'
@@ -37,7 +38,7 @@ export class ReplicaResponder {
       this.core.refuse('overload', peer.name)
       return
     }
-    const answer = this.answerTo(message)
+    const answer = this.answerTo(message, peer.answerSize)
     const writes = 'writes' in answer ? answer.writes : []
     answering.set(peer.name, { request: message, writes, waiting: [] })
     const token = { kind: 'answer' as const, member: peer.name }
@@ -54,6 +55,7 @@ export class ReplicaResponder {
     const peer = peers.get(member)
     answering.delete(member)
     if (peer === undefined || pending === undefined) return
+    peer.answerSize.finished(this.core.at.now)
     // A peer repeats its request while our answer crosses a slow line. If the link has stalled
     // instead, the answer was probably lost, and the repetition needs a new one.
     const requests = this.core.isMoving(member) ? this.unanswered(pending) : pending.waiting
@@ -73,14 +75,14 @@ export class ReplicaResponder {
     })
   }
 
-  private answerTo(message: ReplicaRequest): KvMessage {
+  private answerTo(message: ReplicaRequest, limit: AnswerSize): KvMessage {
     switch (message.type) {
       case 'compare':
         return this.differences(message)
       case 'lack':
-        return this.missing(message)
+        return this.missing(message, limit)
       case 'fetch':
-        return this.confirmations.pushOf(this.fetched(message.keys))
+        return this.confirmations.pushOf(this.fetched(message.keys, limit))
     }
   }
 
@@ -117,7 +119,10 @@ export class ReplicaResponder {
       : { originId: self.id, discardedUntil: Math.floor(discardedUntil) }
   }
 
-  private missing({ request, room, leaves }: MessageOf<'lack'>): MessageOf<'missing'> {
+  private missing(
+    { request, room, leaves }: MessageOf<'lack'>,
+    limit: AnswerSize,
+  ): MessageOf<'missing'> {
     const { entries } = this.core.state
     const writes: Write[] = []
     let bytes = 0
@@ -142,7 +147,10 @@ export class ReplicaResponder {
           continue
         }
         const size = bytesWithoutLargeValue(write)
-        if (writes.length > 0 && bytes + size > kvLimits.messageBytes) return answer(doneLeaves)
+        if (writes.length > 0 && bytes + size > limit.bytes) {
+          limit.filled(this.core.at.now)
+          return answer(doneLeaves)
+        }
         bytes += size
         if (unmatched.size === 0) roomLeft -= valueBytes
         writes.push(withoutLargeValue(write))
@@ -152,14 +160,17 @@ export class ReplicaResponder {
     return answer(leaves.length)
   }
 
-  private fetched(keys: readonly string[]): Write[] {
+  private fetched(keys: readonly string[], limit: AnswerSize): Write[] {
     const writes: Write[] = []
     let bytes = 0
     for (const key of keys) {
       const write = this.core.state.entries.get(key)
       if (write === undefined) continue
       bytes += WRITE_HEADER_BYTES + key.length + write.valueBytes
-      if (writes.length > 0 && bytes > kvLimits.messageBytes) break
+      if (writes.length > 0 && bytes > limit.bytes) {
+        limit.filled(this.core.at.now)
+        break
+      }
       writes.push(write)
     }
     return writes
