@@ -222,11 +222,12 @@ export class Link {
     return undefined
   }
 
-  /** Sends a small encoded frame ahead of all that are waiting for the window. */
+  /** Sends a small encoded frame ahead of the lanes, unless the peer has stopped reading. */
   sendUrgent(now: number, frame: Uint8Array): void {
     this.lastSentAt = now
     this.lastUsedAt = now
-    this.connection.pipe.write(frame)
+    const { pipe } = this.connection
+    if (pipe.waitingBytes <= this.limits.inFlightBytes) pipe.write(frame)
   }
 
   /** Like `send`, for a batch of requests or responses that is already encoded. */

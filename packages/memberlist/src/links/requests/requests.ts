@@ -6,12 +6,13 @@ import type { FrameOf } from '../frame.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Link, Peer } from '../link.ts'
 import { PendingBatches } from './batch.ts'
-import { wholeTimeout } from './codec.ts'
+import { encodeRequests, wholeTimeout } from './codec.ts'
 import { Requester } from './requester.ts'
 import { type LinkedRequest, Responder, type ResponderEffects } from './responder.ts'
 import {
   type IncomingRequest,
   MAX_HEADROOM,
+  ONE_WAY_ID,
   type OutgoingRequest,
   type OutgoingResponse,
 } from './types.ts'
@@ -69,9 +70,17 @@ export class LinkRequests {
    * Sends a request that gets no response. It is dropped if the member is gone, or if no link opens
    * within `oneWayMs`. It is also dropped if too many requests are pending, or if the link has more
    * than `inFlightBytes` of unsent data.
+   * @param isUrgent whether the message, which must be small, overtakes the data that is waiting for
+   * the link's window
    * @throws MemberlistError ERR_TOO_LARGE
    */
-  send(now: number, name: string, handler: string, { form, data }: OutgoingContent): void {
+  send(
+    now: number,
+    name: string,
+    handler: string,
+    { form, data }: OutgoingContent,
+    isUrgent = false,
+  ): void {
     const { limits } = this
     const request = {
       handler,
@@ -84,7 +93,13 @@ export class LinkRequests {
     }
     checkRequest(request, limits)
     const peer = this.reachable(name)
-    if (peer === undefined || (peer.link?.lanes.unsentBytes ?? 0) > limits.inFlightBytes) return
+    const link = peer?.link
+    if (isUrgent && link !== undefined && link.version >= 3) {
+      this.flush(now)
+      link.sendUrgent(now, encodeRequests([{ id: ONE_WAY_ID, body: request }]))
+      return
+    }
+    if (peer === undefined || (link?.lanes.unsentBytes ?? 0) > limits.inFlightBytes) return
     this.requesterOf(peer).add(now, request, true)
     if (peer.link !== undefined) return
     this.alarm.fireAfter(now, limits.oneWayMs)

@@ -298,8 +298,8 @@ export class LinkNode {
   }
 
   /** Sends a one-way message. @throws MemberlistError ERR_TOO_LARGE */
-  send(name: string, handler: string, content: OutgoingContent): void {
-    this.links.requests.send(this.clock.now(), name, handler, content)
+  send(name: string, handler: string, content: OutgoingContent, isUrgent = false): void {
+    this.links.requests.send(this.clock.now(), name, handler, content, isUrgent)
   }
 
   /** A cheaper form of `send` for bytes. Returns false if the caller has to use `send` instead. */

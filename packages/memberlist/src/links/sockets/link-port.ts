@@ -115,7 +115,10 @@ export class LinkPort implements LinkSockets {
       isDone = true
       if (connected === undefined) socket.destroy()
       const keyId = secret.keyId.toString('hex')
-      done(connected && new SocketPipe(connected, keyId, name, socket, 'path' in address), errorCode)
+      done(
+        connected && new SocketPipe(connected, keyId, name, socket, 'path' in address),
+        errorCode,
+      )
     }
     const fail = (error?: unknown): void => {
       if (error instanceof Error) errorCode = systemCode(error)

@@ -24,6 +24,13 @@ const isEnvelope = tuple(text, text, list(isMessage), optional(text))
 const PER_ENVELOPE = 200
 
 /**
+ * Whether the message keeps leases alive, and so must not wait behind bulk data. The vote tolerates
+ * any order. All other messages stay in line, so that a release follows what the holder has sent.
+ */
+const isUrgent = ({ type }: Message): boolean =>
+  type === 'renew' || type === 'renewed' || type === 'news'
+
+/**
  * Sends and receives the state machine's messages. The messages for one recipient from one turn of
  * the event loop travel together, in envelopes of up to `PER_ENVELOPE` messages. A batch of only
  * lock messages travels as a binary frame instead, if the link to the recipient supports that.
@@ -46,7 +53,7 @@ export class Mailbox {
       const [instanceId, recipient, messages, origin] = envelope
       const name = nameOf(recipient)
       if (name !== node.self.name) {
-        if (origin === from && node.canReach(name)) node.requests.send(name, MESSAGES, envelope)
+        if (origin === from && node.canReach(name)) this.send(name, envelope)
       } else if (instanceOf(recipient) === node.instanceId) {
         receive(processId(origin ?? from, instanceId), messages)
       }
@@ -84,8 +91,11 @@ export class Mailbox {
     const { outgoing } = this
     this.outgoing = new Map()
     for (const [to, messages] of outgoing) {
-      for (let first = 0; first < messages.length; first += PER_ENVELOPE) {
-        this.post(self, to, messages.slice(first, first + PER_ENVELOPE))
+      for (let first = 0, end = 1; end <= messages.length; end++) {
+        const isLast = end === messages.length || end - first === PER_ENVELOPE
+        if (!isLast && isUrgent(messages[end]) === isUrgent(messages[first])) continue
+        this.post(self, to, messages.slice(first, end))
+        first = end
       }
     }
   }
@@ -98,11 +108,15 @@ export class Mailbox {
     const relays = isCut ? this.relays() : []
     if (relays.length > 0) {
       const relay = relays[Math.floor(node.random() * relays.length)]
-      node.requests.send(relay, MESSAGES, [node.instanceId, to, messages, node.self.name])
+      this.send(relay, [node.instanceId, to, messages, node.self.name])
       return
     }
     const frame = encodeLockFrame(messages, { sender: self, recipient: to })
     if (frame !== undefined && node.sendDirect(name, instanceOf(to), frame)) return
-    node.requests.send(name, MESSAGES, [node.instanceId, to, messages] satisfies Envelope)
+    this.send(name, [node.instanceId, to, messages])
+  }
+
+  private send(name: string, envelope: Envelope): void {
+    this.node.requests.send(name, MESSAGES, envelope, envelope[2].every(isUrgent))
   }
 }

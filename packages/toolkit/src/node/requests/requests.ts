@@ -208,13 +208,14 @@ export class Requests {
    * Sends a one-way message to a handler: at most once, and in order with other small messages and
    * requests to that member. The message is dropped if no link to the member opens within a second,
    * or if the link is overloaded.
+   * @param isUrgent whether this small message may overtake earlier messages and writes to maps
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE
    */
-  send(member: string, handler: string, value: unknown): void {
+  send(member: string, handler: string, value: unknown, isUrgent = false): void {
     const content = encodeContent(value)
     if (member !== this.host.self()) {
-      this.sendWrites(member, handler)
-      this.host.links()?.send(member, handler, content)
+      if (!isUrgent) this.sendWrites(member, handler)
+      this.host.links()?.send(member, handler, content, isUrgent)
     } else {
       const caller = new Caller(member, undefined, Number.POSITIVE_INFINITY)
       void Promise.resolve().then(() => this.run(handler, undefined, asReceived(content), caller))

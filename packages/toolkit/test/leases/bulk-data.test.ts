@@ -1,0 +1,40 @@
+// @module-tag slow
+import { describe, expect, it } from 'vitest'
+import { deploy, untilAborted } from './support.ts'
+
+const value = 'x'.repeat(1_000)
+const senders = {
+  messages: (cluster) => cluster.topic('t').publish(value),
+  'map writes': (cluster, index) => cluster.map('m').set(`k${index}`, value, { acks: 0 }),
+  requests: (cluster, _index, others) => {
+    for (const { name } of others) void cluster.ask(name, 'take', value, { timeoutMs: 120_000 })
+  },
+}
+
+describe.each([
+  [128, 200],
+  [2_000, 2_000],
+])('a process that shares a line of %i kbit/s between two peers', (kbitPerSecond, count) => {
+  it.each(Object.entries(senders))('keeps its lock during a burst of %s', async (_kind, send) => {
+    const { world, all } = await deploy(3)
+    const [edge, ...others] = all.toReversed()
+    world.network.throttle(edge.machine.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
+    let received = 0
+    for (const { cluster } of others) {
+      cluster.topic('t').subscribe(() => received++)
+      cluster.handle('take', () => received++)
+    }
+    let held: AbortSignal | undefined
+    const hold = (lease) => {
+      held = lease.signal
+      return untilAborted(lease)
+    }
+    edge.cluster.lock('job', hold).catch(() => undefined)
+    await world.advance(2_000)
+    for (let index = 0; index < count; index++) void send(edge.cluster, index, others)
+    await world.advance((2 * 16_000 * count) / kbitPerSecond)
+    expect(held?.aborted).toBe(false)
+    for (const { cluster } of others) received += cluster.map('m').size
+    expect(received).toBe(2 * count)
+  })
+})
