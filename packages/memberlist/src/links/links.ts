@@ -361,6 +361,14 @@ export class Links {
     if (link.isSlow) this.alarm.watchAfter(now, this.limits.probeAfterMs)
   }
 
+  private watchWindow(now: number, link: Link): void {
+    if (link.window.blockedInMs(now) > 0) return
+    // Another link may be filling a line that the two share, which would explain the silence too.
+    for (const other of this.connector.peers.values()) if (other.link?.isSlow) return
+    link.window.widen()
+    link.lanes.advance(now)
+  }
+
   private handleGoodbye(now: number, link: Link, isExiting: boolean): void {
     const { peer, instanceId } = link
     if (isExiting) this.connector.awaitExit(now, link)
@@ -413,6 +421,7 @@ export class Links {
     }
     if (link !== undefined) {
       this.watchArrivals(now, link)
+      this.watchWindow(now, link)
       this.topics.pump(now, link)
       if (link.isSilent(now) || now >= link.reopensAt) this.connector.drop(now, link)
       else if (now - link.lastSentAt >= this.limits.pingAfterMs) link.send(now, { type: 'ping' })

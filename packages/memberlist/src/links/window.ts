@@ -27,6 +27,10 @@ const PIECES_PER_WINDOW = 8
 /** The smallest piece fits into one packet, together with its checkpoint. */
 const MIN_PIECE_BYTES = 1_200
 const MIN_BYTES = 3 * MIN_PIECE_BYTES
+/** A thin line cannot make a round trip this quickly. */
+const NEAR_MS = 10
+/** Even the slowest line confirms a piece in this time. */
+const BLOCKED_MS = 750
 /** How long we watch a saturated line before we state its rate. */
 const RATE_MS = 20_000
 
@@ -94,6 +98,22 @@ export class LinkWindow {
 
   get needsCheckpoint(): boolean {
     return !this.isLifted && this.sentBytes - this.lastOffset >= this.pieceBytes
+  }
+
+  /**
+   * The time left until we take a nearby peer that confirms nothing for blocked, and should `widen`
+   * the window. The peer's kernel can then collect our data until its event loop runs again.
+   */
+  blockedInMs(now: number): number {
+    const { waitingBytes } = this.limits
+    const oldest = this.checkpoints.at(0)
+    const mayWiden = !this.wasSlow && this.roundTripMs <= NEAR_MS && this.bytes < waitingBytes
+    if (oldest === undefined || this.hasRoom || !mayWiden) return Number.POSITIVE_INFINITY
+    return Math.max(0, Math.ceil(Math.max(oldest.sentAt, this.sample.since) + BLOCKED_MS - now))
+  }
+
+  widen(): void {
+    this.bytes = this.limits.waitingBytes
   }
 
   /** Removes the limit for good. */

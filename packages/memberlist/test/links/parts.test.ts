@@ -84,13 +84,14 @@ describe('a large request', () => {
 
 describe('a process that receives large frames from several peers at once', () => {
   it('reassembles as many as fit into memory, and makes the other peers wait', () => {
-    const { network, a, b, c } = meet({ maxWindowBytes: 800 })
+    const { network, a, b, c } = meet()
     b.ask('a', LARGE)
     c.ask('a', LARGE)
-    network.run(100)
-    const most = Math.max(...[b, c].map((each) => each.answers.length))
+    while (a.requests.length === 0) network.run(1)
+    const unsent = [b, c].map(({ links }) => links.connector.peer('a').link.lanes.waitingBytes)
+    expect(Math.max(...unsent)).toBeGreaterThanOrEqual(LARGE.length - limits.windowBytes)
     network.run(5_000)
-    expect([most, answered(b), answered(c)]).toEqual([0, ['large'], ['large']])
+    expect([answered(b), answered(c)]).toEqual([['large'], ['large']])
     expect(a.requests).toHaveLength(2)
   })
 
