@@ -177,6 +177,12 @@ test.each([
   },
 )
 
+test('hearsay map del says so if the process has not recorded the delete', async () => {
+  const { ask, inspector } = await listening()
+  inspector.maps.ask = async () => ({ entries: [], isTruncated: false, isIgnored: true })
+  expect((await ask(['map', 'del', 'flags', 'mode'])).failure.message).toContain('not recorded')
+})
+
 test('hearsay map set reports a number that is too large', async () => {
   const { ask, inspector } = await listening()
   await using network = createTestNetwork()
