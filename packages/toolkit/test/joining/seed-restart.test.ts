@@ -67,6 +67,20 @@ describe('In a cluster of two processes where `join` lists only the first (the s
     },
   )
 
+  test.each([62_000, 63_000])(
+    'a seed that restarts after %i ms has the replicated maps as soon as it is ready',
+    { tags: 'slow' },
+    async (awayMs) => {
+      await using deployment = new Deployment(1)
+      const seed = await ready(deployment, 0)
+      await ready(deployment, 1)
+      await seed.cluster.map('m').set('k', 'real', { acks: 1 })
+      await seed.stop()
+      await deployment.advance(awayMs)
+      expect((await ready(deployment, 0)).cluster.map('m').get('k')).toBe('real')
+    },
+  )
+
   test('the last process to leave hands its state over to a seed that has restarted on another port', async () => {
     await using deployment = new Deployment(1)
     const seed = await ready(deployment, 0, [HOSTS[0]])

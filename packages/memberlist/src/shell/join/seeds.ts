@@ -193,9 +193,14 @@ export class Seeds {
     return [...new Set(this.vacantWithin(AWAITED_MS).map(({ address }) => address))]
   }
 
-  /** How long to wait before we try again to join the seeds that are expected to restart. */
+  /**
+   * How long to wait before we try again to join the seeds that are expected to restart. While no
+   * join address leads to a member, a restarted seed cannot find the cluster by itself, and soon
+   * serves without the cluster's state. So the interval then stays short.
+   */
   get intervalMs(): number {
-    return this.vacantWithin(SOON_MS).length > 0 ? SOON_INTERVAL_MS : SEED_INTERVAL_MS
+    const isUrgent = this.vacantWithin(SOON_MS).length > 0 || !this.hasListedMember
+    return isUrgent ? SOON_INTERVAL_MS : SEED_INTERVAL_MS
   }
 
   isAwaited(endpoint: Endpoint): boolean {
