@@ -1,4 +1,4 @@
-import { local, Memberlist, type MemberlistEvent } from '@hearsay/memberlist'
+import { local, MemberLinks, Memberlist, type MemberlistEvent } from '@hearsay/memberlist'
 import { afterEach, expect, test } from 'vitest'
 import type { KeyValueStore } from '../../src/store.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
@@ -51,3 +51,26 @@ test('attach() rejects if the store is already attached or closed', async () => 
   await store[Symbol.asyncDispose]()
   await expect(store.attach(list)).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
 })
+
+test.each(['close', 'shutdown'])(
+  'A store that shares the links sends its last writes if it closes after list.%s()',
+  { tags: 'slow' },
+  async (stop) => {
+    const [a, b] = [await member('a'), await member('b')]
+    const before = await MemberLinks.open(a.list)
+    for (const { list, store } of [a, b]) await store.attach(list)
+    const after = await MemberLinks.open(b.list)
+    before.handle('echo', (bytes) => bytes)
+    await b.list.join([`127.0.0.1:${a.list.bound.port}`])
+    await peers(a.store, a.list, 1)
+    expect(String(await after.request('a', 'echo', 'x'))).toBe('x')
+    await before.close()
+
+    await Promise.all(['1', '2', '3'].map((key) => b.store.put(key, Buffer.alloc(400_000))))
+    await b.list[stop]()
+    await b.store.close()
+    expect(a.store.stats().keys).toBe(3)
+    await expect(after.request('a', 'echo')).rejects.toMatchObject({ code: 'ERR_CLOSED' })
+    await a.list.leave({ timeoutMs: 0 }).catch(() => undefined)
+  },
+)

@@ -116,7 +116,7 @@ export function createInternals(
   leaving: Leaving,
   hasRunningJoin: () => boolean,
 ): MemberlistInternals {
-  return {
+  const internals: MemberlistInternals = {
     messages: new Messages(node),
     unfinished: node.unfinished,
     callbackFailed: (what, error) => node.warnings.callbackFailed(what, error),
@@ -170,11 +170,16 @@ export function createInternals(
     },
     afterLeaveTasks(task) {
       leaving.lastTasks.add(task)
-      return () => void leaving.lastTasks.delete(task)
+      return () => {
+        leaving.lastTasks.delete(task)
+        // `shutdown` may have left the links open for this store.
+        if (node.isClosed && !leaving.hasWaitingStore) void internals.links?.shutdown()
+      }
     },
     async closePackets() {
       const { transport } = node
       if (transport instanceof UdpTcpTransport) await transport.closePackets()
     },
   }
+  return internals
 }

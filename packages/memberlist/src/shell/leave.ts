@@ -31,6 +31,11 @@ export class Leaving {
     this.joiner = joiner
   }
 
+  /** Whether a store is attached that has not had its turn to send its last writes. */
+  get hasWaitingStore(): boolean {
+    return !this.hasLeft && this.lastTasks.size > 0
+  }
+
   /** @throws MemberlistError ERR_CLOSED if this member has left or was shut down */
   checkPresent(): void {
     this.node.checkOpen()

@@ -490,9 +490,11 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Stops this member, and resolves when its sockets and links are closed. Unfinished calls fail with
-   * `ERR_CLOSED`. Call `leave` first, or the others report this member as failed. A second call
-   * waits for the first. Go: `Shutdown`.
+   * Stops this member, and resolves when its sockets and links are closed. Unfinished calls fail
+   * with `ERR_CLOSED`. A second call waits for the first. Go: `Shutdown`.
+   *
+   * Call `leave` first, or the others report this member as failed. Without `leave`, an attached
+   * store keeps the links open until it closes, so that it can still send its writes.
    */
   shutdown(): Promise<void> {
     this.stopped ??= this.stop()
@@ -580,7 +582,9 @@ export class Memberlist implements AsyncDisposable {
 
   private async stop(): Promise<void> {
     this.joiner.close()
-    await Promise.all([this.node.close(), this.internal.links?.shutdown()])
+    // Without a leave, a store sends its last writes when it closes, and needs the links until then.
+    const links = this.leaving.hasWaitingStore ? undefined : this.internal.links
+    await Promise.all([this.node.close(), links?.shutdown()])
   }
 
   private recordOf(name: string): NodeRecord {
