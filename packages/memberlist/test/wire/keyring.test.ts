@@ -100,3 +100,19 @@ describe('a keyring', () => {
     }
   })
 })
+
+describe('a key as text', () => {
+  it.each([16, 24, 32])('is read as the base64 of %i bytes by every call', (length) => {
+    const [one, two] = [251, 252].map((byte) => Buffer.alloc(length, byte).toString('base64'))
+    const keyring = new Keyring([one])
+    keyring.add(`${two}\n`)
+    keyring.use(two)
+    keyring.remove(one)
+    expect(keyring.has(two)).toBe(true)
+    expect(keyring.keys).toEqual([new Uint8Array(length).fill(252)])
+  })
+
+  it.each(['sixteen letters!', undefined])('is refused if it is %j', (given) => {
+    expect(() => new Keyring([given])).toThrow(expect.objectContaining({ code: 'ERR_KEY' }))
+  })
+})
