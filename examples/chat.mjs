@@ -55,5 +55,4 @@ for await (const text of lines) {
   if (excess > 0) console.log(`* not sent: that line is ${excess} bytes too long`)
   else hear(bytes)
 }
-await list.leave()
-await list.shutdown()
+await list.close()

@@ -68,11 +68,10 @@ while (counters.some(({ total }) => total !== 10)) {
 }
 for (const { name, total } of counters) console.log(`${name} counts ${total}`)
 
-await three.list.leave()
-await three.list.shutdown()
+await three.list.close()
 const restarted = await Counter.start('three')
 restarted.increment()
 await restarted.list.join([one.address])
 console.log(`three restarts, counts 1 more, joins, and has ${restarted.total}`)
 
-for (const { list } of [one, two, restarted]) await list.shutdown()
+await Promise.all([one, two, restarted].map(({ list }) => list.close()))

@@ -27,7 +27,7 @@ export async function joinAsGuest(
   const remote = list.members.find(({ host }) => !isLoopback(host))
   if (bind !== undefined || !isLoopback(list.local.host) || remote === undefined) return list
   // The peer runs on this machine, but its cluster spans others, which cannot reach loopback.
-  await list[Symbol.asyncDispose]()
+  await list.close()
   const host = remote.host.includes(':') ? `[${remote.host}]` : remote.host
   return await joinAsGuest(`${host}:${remote.port}`, undefined, open)
 }

@@ -51,6 +51,6 @@ await Promise.all([second.join([seed]), untilFound(2)])
 
 const draining = { ...decode(first.local.meta), draining: true }
 await Promise.all([first.updateMeta(encode(draining)), untilFound(1)])
-await Promise.all([second.leave(), untilFound(0)])
+await Promise.all([second.close(), untilFound(0)])
 
-for (const list of [first, second, gateway]) await list.shutdown()
+for (const list of [first, gateway]) await list.close()

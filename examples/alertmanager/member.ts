@@ -53,7 +53,7 @@ export class SilenceWatcher {
   /** Sends the queued broadcasts, and leaves the cluster. */
   async leave(): Promise<void> {
     clearInterval(this.timer)
-    await this.list[Symbol.asyncDispose]()
+    await this.list.close()
   }
 }
 

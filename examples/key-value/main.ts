@@ -67,6 +67,6 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     server.close()
     server.closeAllConnections()
     // Sends the last changes, and leaves the cluster.
-    await list[Symbol.asyncDispose]()
+    await list.close()
   })
 }

@@ -79,6 +79,7 @@ describe('the code in the README of the library', () => {
       '15 bytes by packet',
       'a ping took N ms',
       'joined 1: one is alive,two is alive',
+      'one left',
       'two came: role=db',
       'two left',
     ])
