@@ -3,6 +3,7 @@ import { MemberlistError } from '../errors.ts'
 import { canonicalHost } from './address.ts'
 import { abortedError, systemCode, untilAborted } from './errors.ts'
 import { type JoinAddress, parseJoinAddress } from './join-address.ts'
+import { localFailure } from './local-failure.ts'
 import { type Resolver, systemResolver } from './resolver.ts'
 import type { Endpoint } from './transport.ts'
 
@@ -58,7 +59,7 @@ async function resolveParsed(
     // A user may pass a password or key as the address by mistake, and `host` may then be part of
     // it. In that case, leave out the host, and also the resolver's error, which repeats the host.
     const safe = address === text ? { host, cause } : { host: address }
-    return new MemberlistError('ERR_ADDRESS', `"${safe.host}" ${problem}.`, {
+    return new MemberlistError('ERR_ADDRESS', `"${safe.host}" ${problem}`, {
       data: { address, host: safe.host, reason },
       cause: safe.cause,
     })
@@ -80,10 +81,12 @@ async function resolveParsed(
     }
   } catch (cause) {
     const reason = systemCode(cause)
-    throw unresolved(`does not resolve: ${reason}`, reason, cause)
+    const local = localFailure(reason)
+    const problem = local ? `cannot be looked up. ${local}` : `does not resolve: ${reason}.`
+    throw unresolved(problem, reason, cause)
   }
   if (found.size > 0) return { name, endpoints: [...found.values()] }
-  throw unresolved('resolves to no address', 'ENODATA')
+  throw unresolved('resolves to no address.', 'ENODATA')
 }
 
 function isUnknownName(error: unknown): boolean {

@@ -1,8 +1,12 @@
 import { lookup as dnsLookup, Resolver as NameServers } from 'node:dns/promises'
+import { closeSync, openSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { devNull } from 'node:os'
 import { setTimeout as wait } from 'node:timers/promises'
 import { systemClock } from '../clock.ts'
 import { follow } from '../signals.ts'
+import { systemCode } from './errors.ts'
+import { localFailure } from './local-failure.ts'
 import { LookupQueue } from './lookup-queue.ts'
 
 /** Turns names into addresses. Nothing is cached: every call asks again. */
@@ -122,8 +126,21 @@ async function known(answer: Promise<readonly string[]>): Promise<readonly strin
 }
 
 async function lookupAll(name: string): Promise<string[]> {
-  const found = await dnsLookup(name, { all: true, verbatim: true })
+  const found = await dnsLookup(name, { all: true, verbatim: true }).catch(throwCause)
   return found.map(({ address }) => address)
+}
+
+/**
+ * Throws the real cause of a failed lookup. Without a free file descriptor, the resolvers report an
+ * unknown name or an unreachable name server, so we test whether a file can be opened.
+ */
+function throwCause(reported: unknown): never {
+  try {
+    closeSync(openSync(devNull, 'r'))
+  } catch (error) {
+    if (localFailure(systemCode(error)) !== undefined) throw error
+  }
+  throw reported
 }
 
 /** Queries the name servers for A and AAAA records. A failed query yields no addresses. */
@@ -152,7 +169,7 @@ async function withNameServers<Answer>(
   const cancel = () => nameServers.cancel()
   signal?.addEventListener('abort', cancel)
   try {
-    return await ask(nameServers)
+    return await ask(nameServers).catch(throwCause)
   } finally {
     signal?.removeEventListener('abort', cancel)
   }
