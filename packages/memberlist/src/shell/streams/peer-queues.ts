@@ -9,7 +9,10 @@ interface PeerQueue {
 
 interface Turn {
   /** Returns the concurrency limit. The stream starts when fewer streams than this are running. */
-  readonly width: () => number
+  readonly width: (running: Iterable<Turn>) => number
+  /** The size of the stream's message, if the limit depends on it. */
+  readonly bytes: number
+  startedAt: number
   readonly start: () => void
 }
 
@@ -47,13 +50,13 @@ export class PeerQueues {
     return queue === undefined ? 0 : queue.running.size + queue.waiting.size
   }
 
-  add(peer: string, width: Turn['width']): QueuedStream {
+  add(peer: string, width: Turn['width'], bytes = 0): QueuedStream {
     const { clock, queues, stallMs } = this
     const queue = queues.get(peer) ?? { running: new Set(), waiting: new Set(), progressedAt: 0 }
     let settle: (isTurn: boolean) => void
     let cancel: CancelTimer | undefined
     const turn = new Promise<boolean>((resolve) => (settle = resolve))
-    const own = { width, start: () => settle(true) }
+    const own = { width, bytes, startedAt: 0, start: () => settle(true) }
     const checkProgress = (): void => {
       const leftMs = queue.progressedAt + stallMs - clock.now()
       if (leftMs > 0) cancel = clock.after(leftMs, checkProgress)
@@ -64,23 +67,24 @@ export class PeerQueues {
       this.size--
       if (hasSucceeded) queue.progressedAt = clock.now()
       if (!queue.running.delete(own)) queue.waiting.delete(own)
-      advance(queue)
+      advance(queue, clock.now())
       if (queue.running.size === 0) queues.delete(peer)
     }
     this.size++
     queues.set(peer, queue)
     queue.waiting.add(own)
-    advance(queue)
+    advance(queue, clock.now())
     if (queue.waiting.has(own)) cancel = clock.after(stallMs, checkProgress)
     return { queue, turn, end }
   }
 }
 
-function advance(queue: PeerQueue): void {
+function advance(queue: PeerQueue, now: number): void {
   for (const next of queue.waiting) {
-    if (queue.running.size >= next.width()) return
+    if (queue.running.size >= next.width(queue.running)) return
     queue.waiting.delete(next)
     queue.running.add(next)
+    next.startedAt = now
     next.start()
   }
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../clock.ts'
 import { limits } from '../../limits.ts'
+import { ByteWindow, type InFlight } from './byte-window.ts'
 import { isPeerFull } from './framing.ts'
 
 /**
@@ -30,8 +31,11 @@ const BACK_OFF_MS = 30_000
  * A growing backlog needs a wider window, or the queue fills up and sending fails with
  * `ERR_OVERLOAD`. A single burst can simply wait, and so can a caller that awaits its messages. If
  * many such senders widened their windows, they would overload the peer.
+ *
+ * A stream also needs room in the `ByteWindow`, which follows the speed of the line.
  */
 export class SendWindow {
+  readonly line: ByteWindow
   private readonly clock: Clock
   private readonly slowMs: number
   /** The window size, always between `MIN_STREAMS` and `limits.backlogStreams`. */
@@ -47,16 +51,19 @@ export class SendWindow {
   /** The round-trip time, estimated as the shortest time that connecting has taken. */
   private roundTripMs: number | undefined
 
-  constructor(clock: Clock, timeoutMs: number) {
+  /** @param line the byte window of an earlier burst to this peer */
+  constructor(clock: Clock, timeoutMs: number, line?: ByteWindow) {
     this.clock = clock
     // The window must shrink before streams time out, because the peer closes a stream that it
     // cannot read in time. Each successful stream may widen the window by one, so the window can
     // double before we see a slow stream. A stream therefore counts as slow long before its
     // timeout.
     this.slowMs = timeoutMs / 3
+    this.line = line ?? new ByteWindow(clock, this.slowMs)
   }
 
-  widthFor(bytes: number): number {
+  widthFor(bytes: number, inFlight: Iterable<InFlight>): number {
+    if (!this.line.admits(bytes, inFlight)) return 0
     // A distant peer needs more streams, because each message occupies its stream for two round
     // trips. With a round trip of 50 ms, it takes 100 streams to send 1,000 messages a second.
     const forDistance = Math.min(2 * (this.roundTripMs ?? 0), limits.distantStreams)
@@ -72,16 +79,23 @@ export class SendWindow {
   }
 
   /** Runs one stream, and adjusts the window to its outcome. */
-  async measure(stream: (connected: () => void) => Promise<void>): Promise<void> {
+  async measure(bytes: number, stream: (connected: () => void) => Promise<void>): Promise<void> {
     const { clock, demand } = this
     const slowAt = clock.now() + this.slowMs
+    const dialled = this.timeDial()
+    let confirmed = (): void => undefined
     try {
-      await stream(this.timeDial())
+      await stream(() => {
+        dialled()
+        confirmed = this.line.sending(bytes)
+      })
     } catch (error) {
+      this.line.restart()
       if (isPeerFull(error)) this.narrowUntil = clock.now() + BACK_OFF_MS
       this.narrow()
       throw error
     }
+    confirmed()
     if (clock.now() < this.narrowUntil || clock.now() >= slowAt) this.narrow()
     else if (this.demand > demand) this.streams = Math.min(this.streams + 1, limits.backlogStreams)
   }

@@ -6,12 +6,14 @@ import { timeoutError, untilAborted } from '../../transport/errors.ts'
 import type { Endpoint, StreamConnection } from '../../transport/transport.ts'
 import { encodeUserStream } from '../../wire/user.ts'
 import type { Parts } from '../setup/parts.ts'
+import type { ByteWindow } from './byte-window.ts'
 import { isPeerFull } from './framing.ts'
 import { OpenStreams } from './open-streams.ts'
 import { PeerQueues } from './peer-queues.ts'
 import { SendWindow } from './send-window.ts'
 
 const pauseMs = backoff(20, 500)
+const MAX_IDLE_LINES = 1_024
 
 /** Sends one message on a new stream, and resolves when the peer has read it. */
 type Attempt = (message: Uint8Array, connected: (stream: StreamConnection) => void) => Promise<void>
@@ -35,6 +37,11 @@ export class UserStreams {
   private readonly queues: PeerQueues
   /** The peers that have unfinished messages, by address. */
   private readonly peers = new Map<string, Peer>()
+  /**
+   * The byte windows of the peers whose messages have all finished, oldest first. Without them,
+   * every burst to a distant peer would spend two round trips on measuring the line again.
+   */
+  private readonly idleLines = new Map<string, ByteWindow>()
 
   constructor(parts: Parts) {
     this.parts = parts
@@ -53,7 +60,7 @@ export class UserStreams {
     const { nameBytes, settings } = prepared
     const address = endpointText(to.host, to.port)
     const peer = this.peers.get(address) ?? {
-      window: new SendWindow(clock, settings.tcpTimeoutMs),
+      window: new SendWindow(clock, settings.tcpTimeoutMs, this.idleLines.get(address)),
       streams: new OpenStreams(clock, settings.tcpTimeoutMs),
     }
     const unfinished = this.queues.sizeOf(address)
@@ -63,7 +70,8 @@ export class UserStreams {
     peer.window.offered(unfinished, isRefused)
     if (isRefused) throw overloaded(`${this.queues.size} reliable messages`)
     this.peers.set(address, peer)
-    const queued = this.queues.add(address, () => peer.window.widthFor(length))
+    this.idleLines.delete(address)
+    const queued = this.queues.add(address, (open) => peer.window.widthFor(length, open), length)
     const sent = untilAborted(queued.turn, signal, `Sending to ${address}`).then((isTurn) => {
       if (!isTurn) throw timeoutError(to, settings.tcpTimeoutMs)
       return this.deliver(encodeUserStream(payload, nameBytes), peer, attempt, signal)
@@ -74,8 +82,17 @@ export class UserStreams {
       hasArrived = true
     } finally {
       queued.end(hasArrived)
-      if (this.queues.sizeOf(address) === 0) this.peers.delete(address)
+      if (this.queues.sizeOf(address) === 0) this.becameIdle(address, peer.window.line)
     }
+  }
+
+  private becameIdle(address: string, line: ByteWindow): void {
+    this.peers.delete(address)
+    line.restart()
+    this.idleLines.set(address, line)
+    if (this.idleLines.size <= MAX_IDLE_LINES) return
+    const [oldest] = this.idleLines.keys()
+    this.idleLines.delete(oldest)
   }
 
   /**
@@ -92,7 +109,7 @@ export class UserStreams {
     const givesUpAt = clock.now() + prepared.settings.tcpTimeoutMs
     for (let refused = 0; ; refused++) {
       try {
-        return await window.measure((dialled) =>
+        return await window.measure(message.length, (dialled) =>
           streams.track((opened) =>
             attempt(message, (stream) => {
               dialled()
