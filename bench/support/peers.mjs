@@ -11,6 +11,11 @@ const NATS = 'github.com/nats-io/nats-server/v2@v2.15.3'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = join(root, '.cache/bench/peers')
 
+const servers = []
+process.once('exit', () => {
+  for (const server of servers) server.kill()
+})
+
 /** Installs them where no other package is, and gives that folder. */
 export function installPeers() {
   mkdirSync(folder, { recursive: true })
@@ -45,7 +50,7 @@ async function startServer(path, flags) {
   const port = await freePort()
   const child = spawn(path, [...flags, `${port}`], { stdio: 'ignore' })
   const stop = () => child.kill()
-  process.once('exit', stop)
+  servers.push(child)
   await sleep(500)
   if (child.exitCode !== null) throw new Error(`${path} ended at its start (${child.exitCode})`)
   return { port, stop, cpu: () => cpuSeconds(child.pid) }
