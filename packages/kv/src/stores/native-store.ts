@@ -54,7 +54,7 @@ export interface NativeStoreOptions extends Optional<KvSettings> {
  *
  * ```ts
  * const store = await openNativeStore({ maxBytes: 64 * 1024 * 1024 })
- * const list = await Memberlist.create({ delegate: store.delegate })
+ * const list = await Memberlist.create()
  * await store.attach(list)
  * await list.join(['10.0.0.1'])
  * await store.ready()
