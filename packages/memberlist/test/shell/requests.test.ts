@@ -252,3 +252,14 @@ it.each(['list', 'links'])(
     expect(await codeOf(a.links.request('a', 'greet'))).toBe('ERR_CLOSED')
   },
 )
+
+it('links open and close on a fake member that has only what release 0.10 used', async () => {
+  const { list } = await member('a')
+  const messages = { attach() {}, take: () => false, warn() {} }
+  const internal = Object.freeze({ mistakes: console, messages })
+  const links = await MemberLinks.open(Object.assign(Object.create(list), { internal }))
+  links.answer('echo', (content) => content)
+  expect(await codeOf(links.request('a', 'echo', 'x'))).toBe('x')
+  await list.shutdown()
+  await expect(links.close()).resolves.toBeUndefined()
+})

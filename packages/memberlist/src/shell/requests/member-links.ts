@@ -60,8 +60,9 @@ export class MemberLinks implements AsyncDisposable {
 
   private constructor(list: Memberlist) {
     this.list = list
-    list.internal.links ??= new SharedLinks(list)
-    this.shared = list.internal.links
+    this.shared = list.internal.links ?? new SharedLinks(list)
+    // An assignment would throw for a frozen fake of a member.
+    Reflect.set(list.internal, 'links', this.shared)
   }
 
   /**

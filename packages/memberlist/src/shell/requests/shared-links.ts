@@ -25,7 +25,6 @@ interface Owner {
   readonly linkSecurity: LinkSecurity
   readonly internal: {
     readonly messages: Messages
-    readonly hasStopped: boolean
     readonly unfinished?: UnfinishedWork
   }
   announce(speaks: Optional<Speaks>): void
@@ -153,7 +152,11 @@ export class SharedLinks {
     this.node = undefined
     this.own.close()
     list.off('event', this.onEvent)
-    if (!list.internal.hasStopped) list.announce({ links: undefined })
+    try {
+      list.announce({ links: undefined })
+    } catch {
+      // The member has left or was shut down, so the others no longer dial its port.
+    }
     await node.close(CLOSE_MS)
   }
 
