@@ -22,6 +22,7 @@ const published = [
   'growth',
   'crash',
   'burst',
+  'wan',
   'cluster',
   'push-pull',
   'memory',

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"io"
@@ -20,7 +21,7 @@ type host struct {
 	counter messageCounter
 }
 
-// start creates members on free ports of 127.0.0.1 with LAN settings. Quiet ones do
+// start creates members on free ports of 127.0.0.1, or of Host, with LAN settings. Quiet ones do
 // nothing by themselves: they answer.
 func (h *host) start(asked request) (any, error) {
 	addresses := []string{}
@@ -32,7 +33,7 @@ func (h *host) start(asked request) (any, error) {
 		if asked.Name != "" {
 			config.Name = asked.Name
 		}
-		config.BindAddr, config.BindPort, config.AdvertisePort = "127.0.0.1", 0, 0
+		config.BindAddr, config.BindPort, config.AdvertisePort = cmp.Or(asked.Host, "127.0.0.1"), 0, 0
 		config.EnableCompression = asked.Compression
 		config.SecretKey = asked.Key
 		if asked.RetransmitMult > 0 {

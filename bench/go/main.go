@@ -28,6 +28,9 @@ type request struct {
 	StateBytes     int    `json:"stateBytes"`
 	Log            bool   `json:"log"`
 	Counting       bool   `json:"counting"`
+	Host           string `json:"host"`
+	// line
+	BitsPerSecond float64 `json:"bitsPerSecond"`
 	// burst
 	Payload []byte `json:"payload"`
 	// pull
@@ -51,6 +54,7 @@ type operation func(request) (any, error)
 func main() {
 	members := &host{}
 	clients := &client{states: map[string][]byte{}}
+	wan := &line{}
 	operations := map[string]operation{
 		"start":      members.start,
 		"join":       members.join,
@@ -66,6 +70,8 @@ func main() {
 		"prepare":    clients.prepare,
 		"exchange":   clients.exchange,
 		"offer":      clients.offer,
+		"line":       wan.open,
+		"carried":    wan.carried,
 		"codec":      codecs,
 	}
 	answers := json.NewEncoder(os.Stdout)

@@ -25,7 +25,16 @@ let watch
 let watched
 
 const operations = {
-  async start({ members: count, name, quiet, compression, key, retransmitMultiplier, stateBytes }) {
+  async start({
+    members: count,
+    name,
+    quiet,
+    compression,
+    key,
+    retransmitMultiplier,
+    stateBytes,
+    host,
+  }) {
     const state = stateBytes && randomBytes(stateBytes)
     for (let index = 0; index < count; index++) {
       const member = await Memberlist.create({
@@ -36,7 +45,7 @@ const operations = {
         ...(state && { delegate: { localState: () => state, mergeRemoteState: () => undefined } }),
         enableCompression: compression === true,
         name: name ?? `member-${`${index}`.padStart(4, '0')}`,
-        bind: { host: '127.0.0.1', port: 0 },
+        bind: { host: host ?? '127.0.0.1', port: 0 },
       })
       member.on('message', () => received++)
       members.push(member)

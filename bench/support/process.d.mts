@@ -1,5 +1,5 @@
 export class Process {
-  static go(threads?: number): Promise<Process>
+  static go(threads?: number, prefix?: readonly string[]): Promise<Process>
   static node(options?: object): Promise<Process>
   call<Result = unknown>(operation: string, values?: object): Promise<Result>
   cpuUs(): Promise<number>

@@ -14,22 +14,22 @@ export class Process {
   #errors = ''
 
   /** The Go program, with so many threads that run Go code at a time. */
-  static go(threads) {
+  static go(threads, prefix = []) {
     const env = threads === undefined ? process.env : { ...process.env, GOMAXPROCS: `${threads}` }
-    return Process.#start(buildGo(), [], env)
+    return Process.#start([...prefix, buildGo()], env)
   }
 
   /**
    * Ours in plain Node. `library` is the folder of another build of it; with `profile`, a folder,
    * the process leaves a CPU profile there when it ends.
    */
-  static node({ library, profile, flags = [] } = {}) {
+  static node({ library, profile, flags = [], prefix = [] } = {}) {
     const profiling = profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`]
     const all = [...flags, ...profiling, nodeProgram, buildLibrary(library)]
-    return Process.#start(process.execPath, all, process.env)
+    return Process.#start([...prefix, process.execPath, ...all], process.env)
   }
 
-  static async #start(path, flags, env) {
+  static async #start([path, ...flags], env) {
     const started = new Process(spawn(path, flags, { env, stdio: ['pipe', 'pipe', 'pipe'] }))
     started.about = await started.#answer('start')
     return started
