@@ -33,6 +33,15 @@ export class Host implements Place {
     )
   }
 
+  /** Limits what this host sends, like a slow uplink whose router queues packets for 400 ms. */
+  throttle(kbitPerSecond: number): void {
+    this.shell(
+      // The kernel would otherwise pass dozens of segments through the queue as one packet.
+      'ip link set eth0 gso_max_segs 1',
+      `tc qdisc replace dev eth0 root tbf rate ${kbitPerSecond}kbit burst 4kb latency 400ms`,
+    )
+  }
+
   /** Undoes every `drop`. */
   heal(): void {
     this.shell('nft delete table inet wall')
