@@ -100,6 +100,7 @@ export class Connector {
    * holds at most `limits.links` entries.
    */
   readonly exiting = new Map<Connection, number>()
+  private resumes = 0
   private isCrowded = false
   private readonly options: ConnectorOptions
   private readonly hooks: ConnectorHooks
@@ -358,7 +359,7 @@ export class Connector {
     if (former !== undefined) this.end(now, former)
     peer.answered()
     peer.retryAt = now
-    peer.link = new Link(connection, peer, now, this.options.limits)
+    peer.link = new Link(connection, peer, now, this.options.limits, () => ++this.resumes)
     if (former?.instanceId === connection.instanceId) {
       // Keep the old round-trip time. The new measurement is too high, because a replacement
       // connection first waits for the old link to answer.

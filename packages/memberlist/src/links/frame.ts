@@ -106,6 +106,12 @@ interface Bodies {
   checkpoint: { isSlow: boolean }
   reached: object
   /**
+   * Sent when a link opens, and whenever it stops being idle. `number` is new each time. `seen` is
+   * the number of the last such frame from the recipient's process, on any link, or else 0. From
+   * version 6 on.
+   */
+  resume: { number: number; seen: number }
+  /**
    * Whether the sender's application is behind in handling received messages. From version 2 on.
    */
   backlog: { hasBacklog: boolean }
@@ -211,6 +217,8 @@ function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
       return out.byte(20).byte(Number(frame.isSlow))
     case 'reached':
       return out.byte(21)
+    case 'resume':
+      return out.byte(22).uint(frame.number).uint(frame.seen)
     case 'bye':
       out.byte(14).byte(byeReasons.indexOf(frame.reason))
       return out.byte(Number(frame.isExiting === true))
@@ -290,6 +298,8 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       return { type: 'checkpoint', isSlow: from.byte() === 1 }
     case 21:
       return { type: 'reached' }
+    case 22:
+      return { type: 'resume', number: from.uint(), seen: from.uint() }
     default:
       return undefined
   }

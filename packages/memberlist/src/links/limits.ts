@@ -110,6 +110,8 @@ export const linkLimits = {
    * waits longer.
    */
   probeAfterMs: 500,
+  /** An idle link is probed only this often, which is enough to keep it in a firewall's table. */
+  idleProbeMs: 25_000,
   /**
    * A peer gets this much longer to answer a probe during a transfer on a slow line. Such a line
    * drops packets, and TCP may then deliver nothing for seconds.

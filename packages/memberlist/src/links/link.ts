@@ -55,6 +55,8 @@ export class Peer {
   /** The id of the peer's process, if it has published on one of our subscribed topics. */
   publisher: { readonly instanceId: string; isSilent: boolean } | undefined
   lastReceivedAt = 0
+  /** The last `resume` frame that we have read from the peer. */
+  lastResume: { readonly instanceId: string; readonly number: number } | undefined
   /** When a piece of a transfer last arrived from the peer, or was confirmed by the peer. */
   movedAt = Number.NEGATIVE_INFINITY
   /**
@@ -165,6 +167,15 @@ export class Link {
   lastUsedAt: number
   /** When a transfer in either direction last moved over a slow line. */
   slowAt = Number.NEGATIVE_INFINITY
+  /** Whether nothing depends on the link now, so that we expect no signs of life on it. */
+  isIdle = false
+  /** When the link last stopped being idle. */
+  wokeAt = Number.NEGATIVE_INFINITY
+  /**
+   * Set from the end of an idle period until the peer is next heard. It is the number of our last
+   * `resume` frame before that period. A peer that has seen no later one has read nothing since.
+   */
+  unprovenAfter: number | undefined
   sentBye = false
   /** Whether the peer has sent all of its initial subscriptions. */
   hasSubscribed = false
@@ -181,13 +192,22 @@ export class Link {
    * not count them either.
    */
   givenBytes = 0
+  private lastResume = 0
+  private readonly nextResume: () => number
   private probesSent = 0
   private checkpointsSent = 0
   private unacknowledgedBytes = 0
   private isTimed = false
   private readonly limits: LinkLimits
 
-  constructor(connection: Connection, peer: Peer, now: number, limits: LinkLimits) {
+  constructor(
+    connection: Connection,
+    peer: Peer,
+    now: number,
+    limits: LinkLimits,
+    nextResume: () => number,
+  ) {
+    this.nextResume = nextResume
     this.connection = connection
     this.limits = limits
     const { pipe } = connection
@@ -242,6 +262,7 @@ export class Link {
    * messages continue. These frames must not overtake each other.
    */
   sendInOrder(now: number, frame: Uint8Array): void {
+    this.wake(now)
     this.lastSentAt = now
     this.lastUsedAt = now
     this.givenBytes += frame.length - 4
@@ -265,6 +286,29 @@ export class Link {
     this.lastSentAt = now
     if (this.version >= 6) this.lanes.write(now, PROBE_ANSWER)
     else this.connection.pipe.write(PROBE_ANSWER)
+  }
+
+  sendResume(): void {
+    const theirs = this.peer.lastResume
+    const seen = theirs?.instanceId === this.instanceId ? theirs.number : 0
+    this.lastResume = this.nextResume()
+    this.connection.send({ type: 'resume', number: this.lastResume, seen })
+  }
+
+  /** Ends an idle period, and checks that no firewall has dropped the connection meanwhile. */
+  wake(now: number): void {
+    if (!this.isIdle) return
+    this.isIdle = false
+    this.wokeAt = now
+    this.unprovenAfter = this.lastResume
+    this.sendResume()
+    this.probe(now)
+    this.peer.awaitedSince ??= now
+  }
+
+  /** How long we have waited in vain for a sign of life. */
+  silentMs(now: number): number {
+    return this.isIdle ? 0 : now - Math.max(this.lastReceivedAt, this.wokeAt)
   }
 
   checkpoint(now: number): void {
@@ -359,11 +403,16 @@ export class Link {
    * or left, one missed ping is enough, unless a saturated line may have dropped the gossip.
    */
   isSilent(now: number): boolean {
-    const { silenceMs, pingAfterMs } = this.limits
-    return (
-      now - this.lastReceivedAt >=
-      (this.peer.isPresent || this.isSlow ? silenceMs : 1.5 * pingAfterMs)
-    )
+    if (this.peer.isPresent || this.isSlow) return this.silentMs(now) >= this.limits.silenceMs
+    return now - this.lastReceivedAt >= 1.5 * this.limits.pingAfterMs
+  }
+
+  /** Shows that we are alive. A peer that may take the link for idle is also made to answer. */
+  keepAlive(now: number): void {
+    const { pingAfterMs } = this.limits
+    if (this.isIdle) return
+    if (this.version >= 6 && this.silentMs(now) >= pingAfterMs) this.probe(now)
+    else if (now - this.lastSentAt >= pingAfterMs) this.send(now, { type: 'ping' })
   }
 
   /** Whether all queued frames have been written to the socket. */

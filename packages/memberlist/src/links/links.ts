@@ -34,6 +34,11 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   crowded(): void
   /** Reports that links to the peer keep stalling, although new ones open. */
   stalling(peer: string): void
+  /**
+   * Whether unused links may become idle, and so do without frequent probes. Return false while
+   * anything relies on timely gaps, or on knowing at all times which peers can be reached.
+   */
+  mayIdle?(): boolean
   /** Reports, once, that the line to the peer is slower than `limits.minKbitPerSecond`. */
   slow?(peer: string, kbitPerSecond: number): void
   /** Reports that a peer's process has announced on its link that it is leaving the cluster. */
@@ -290,7 +295,7 @@ export class Links {
       this.handleProbe(now, link, frame.type)
       return true
     }
-    if (frame.type !== 'ping') link.lastUsedAt = now
+    if (frame.type !== 'ping' && frame.type !== 'resume') link.lastUsedAt = now
     switch (frame.type) {
       case 'request':
       case 'requests':
@@ -313,6 +318,10 @@ export class Links {
         if (frame.isSlow) link.movedSlowly(now)
         link.send(now, { type: 'reached' })
         return true
+      case 'resume':
+        peer.lastResume = { instanceId: link.instanceId, number: frame.number }
+        this.requests.resumed(now, link, frame.seen)
+        return true
       case 'reached':
         link.checkpointsReached++
         this.confirmed(now, link)
@@ -334,6 +343,7 @@ export class Links {
   private heard(now: number, link: Link): void {
     const { peer } = link
     link.lastReceivedAt = now
+    link.unprovenAfter = undefined
     if (peer.awaitedSince !== undefined) this.connector.answered(now, peer)
     peer.lastReceivedAt = now
     if (peer.publisher !== undefined) peer.publisher.isSilent = false
@@ -369,6 +379,16 @@ export class Links {
     link.lanes.advance(now)
   }
 
+  private watchUse(now: number, link: Link): void {
+    const { peer } = link
+    const mayIdle = link.version >= 6 && this.effects.mayIdle?.() === true
+    if (!mayIdle || !peer.isPresent || now - link.lastReceivedAt >= this.limits.idleProbeMs) {
+      link.wake(now)
+    } else if (link.hasLasted && !link.isSlow && peer.awaitedSince === undefined) {
+      link.isIdle ||= link.lanes.unsentBytes === 0 && !this.requests.isWaitingFor(peer)
+    }
+  }
+
   private handleGoodbye(now: number, link: Link, isExiting: boolean): void {
     const { peer, instanceId } = link
     if (isExiting) this.connector.awaitExit(now, link)
@@ -398,6 +418,7 @@ export class Links {
 
   private opened(now: number, link: Link): void {
     this.topics.opened(now, link)
+    if (link.version >= 6) link.sendResume()
     this.requests.opened(now, link)
     // If the peer has restarted, notify the application that it may have missed messages. This
     // comes last, because the application's listener may send on this link.
@@ -422,9 +443,10 @@ export class Links {
     if (link !== undefined) {
       this.watchArrivals(now, link)
       this.watchWindow(now, link)
+      this.watchUse(now, link)
       this.topics.pump(now, link)
       if (link.isSilent(now) || now >= link.reopensAt) this.connector.drop(now, link)
-      else if (now - link.lastSentAt >= this.limits.pingAfterMs) link.send(now, { type: 'ping' })
+      else link.keepAlive(now)
     }
     this.topics.watch(now, peer)
     this.alarm.watchAfter(now, Math.ceil(this.liveness.watch(now, peer)))

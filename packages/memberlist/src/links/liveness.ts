@@ -91,6 +91,7 @@ export class LinkLiveness {
   }
 
   private isQuiet(now: number, link: Link): boolean {
+    if (link.isIdle) return false
     const idleMs = link.lastUsedAt > link.lastReceivedAt ? 0 : IDLE_MS_PER_PEER * this.peers.size
     return now - link.lastReceivedAt >= Math.max(this.limits.probeAfterMs, idleMs)
   }

@@ -186,6 +186,7 @@ export class Process implements Host {
   /** What the application does when it hears of a gap. */
   afterGap: (from: string) => void = () => undefined
   isRunning = true
+  mayIdle = false
   /** Until then nothing runs here. */
   private blockedUntil = 0
   private readonly network: Network
@@ -218,6 +219,7 @@ export class Process implements Host {
           this.outgrown.push(peer)
         },
         slow: (peer, kbitPerSecond) => this.slow.push({ peer, kbitPerSecond }),
+        mayIdle: () => this.mayIdle,
         stalling: () => undefined,
         crowded: () => {
           this.crowded++

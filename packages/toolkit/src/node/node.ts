@@ -317,6 +317,7 @@ export class ClusterNode {
       direct: (from, instanceId, data) => this.direct.emit(from, instanceId, data),
       bye: (from, instanceId, isExiting) => this.exits.byeOnLink(from, instanceId, isExiting),
       exited: (from, instanceId) => this.exits.closed(from, instanceId),
+      mayIdle: () => !this.isStarted && !this.pubsub.hasApplicationTopics,
       unlinked: (peer) => this.membership.unlinked(peer),
       requested: (incoming) => {
         if (messages?.take(incoming) !== true) this.requests.receive(incoming)

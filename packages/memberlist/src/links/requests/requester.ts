@@ -10,7 +10,7 @@ import { ONE_WAY_ID, type OutgoingRequest, type RequestResult } from './types.ts
 
 interface PendingRequest {
   readonly id: number
-  readonly body: OutgoingRequest
+  body: OutgoingRequest
   readonly deadline: number
   /** Whether this is a one-way message, which is complete as soon as it is written. */
   readonly isOneWay: boolean
@@ -24,6 +24,9 @@ interface PendingRequest {
  * Tracks our requests to one peer. Each request is settled at most once. A request that was
  * completely written is never resent, since its handler may have run, so its outcome is `lost` if
  * its link breaks. A request that was not written yet, or only in part, goes out on the next link.
+ *
+ * There is one exception. If a link turns out to have died while it was idle, the peer can prove on
+ * the next link that it has read none of the requests since. These are then sent again.
  */
 export class Requester {
   /**
@@ -31,6 +34,8 @@ export class Requester {
    * no such time is set.
    */
   endsAt = Number.POSITIVE_INFINITY
+  /** The link that may have died while it was idle. All requests wait until we know. */
+  private doubted: Link | undefined
   private readonly inFlight = new InFlight<PendingRequest>()
   private readonly batch: Batch<PendingRequest>
   private readonly peer: Peer
@@ -48,6 +53,10 @@ export class Requester {
     return this.peer.link === undefined && this.inFlight.size > 0
   }
 
+  get isWaiting(): boolean {
+    return this.inFlight.size > 0
+  }
+
   /** Queues a request. Returns its id, or undefined if too many requests are in flight. */
   add(now: number, body: OutgoingRequest, isOneWay: boolean): number | undefined {
     const { inFlight, limits } = this
@@ -59,7 +68,7 @@ export class Requester {
     const id = inFlight.nextId()
     const pending = { id, body, deadline, isOneWay, link: undefined, large: undefined }
     inFlight.add(pending)
-    if (this.peer.link !== undefined) this.enqueue(now, pending)
+    if (this.peer.link !== undefined && this.doubted === undefined) this.enqueue(now, pending)
     return id
   }
 
@@ -82,6 +91,8 @@ export class Requester {
    * time of the next deadline.
    */
   tick(now: number): number {
+    // A peer that cannot be dialled again has probably crashed.
+    if (this.peer.link === undefined && this.peer.retries > 1) this.endDoubt(false)
     const isGone = this.endsAt <= now
     if (isGone) this.endsAt = Number.POSITIVE_INFINITY
     let next = this.endsAt
@@ -102,6 +113,8 @@ export class Requester {
   }
 
   opened(now: number): void {
+    if (this.doubted?.instanceId !== this.peer.link?.instanceId) this.endDoubt(false)
+    if (this.doubted !== undefined) return
     // A callback may have added a request to the batch since the link opened. Empty the batch, or
     // the loop below would add that request a second time.
     this.batch.take()
@@ -110,12 +123,18 @@ export class Requester {
     }
   }
 
+  /** @param seen the number of the last `resume` frame that the peer had read when it sent its own */
+  resumed(now: number, seen: number): void {
+    if (this.doubted === undefined) return
+    this.endDoubt(seen === this.doubted.unprovenAfter)
+    this.opened(now)
+  }
+
   closed(link: Link): void {
     this.batch.take()
-    for (const pending of this.inFlight.select((each) => each.link === link)) {
-      if (isPartlyUnsent(pending)) pending.link = undefined
-      else this.end(pending, { outcome: 'lost' })
-    }
+    this.endDoubt(false)
+    if (link.unprovenAfter !== undefined && this.isWaiting) this.doubted = link
+    else this.detach(link, false)
   }
 
   /**
@@ -123,7 +142,21 @@ export class Requester {
    * dialling it.
    */
   lost(): void {
+    this.endDoubt(false)
     for (const pending of this.inFlight.select()) this.end(pending, { outcome: 'unsent' })
+  }
+
+  private endDoubt(isUnread: boolean): void {
+    if (this.doubted !== undefined) this.detach(this.doubted, isUnread)
+    this.doubted = undefined
+  }
+
+  /** Fails the requests that may have arrived on a closed link, and keeps the others for the next. */
+  private detach(link: Link, isUnread: boolean): void {
+    for (const pending of this.inFlight.select((each) => each.link === link)) {
+      if (isUnread || isPartlyUnsent(pending)) pending.link = undefined
+      else this.end(pending, { outcome: 'lost' })
+    }
   }
 
   private deadlineOf({ body, deadline, large }: PendingRequest): number {
@@ -147,6 +180,7 @@ export class Requester {
     const { link } = this.peer
     const live = items.filter((pending) => this.inFlight.has(pending))
     if (link === undefined || live.length === 0) return
+    link.wake(now)
     if (link.version >= 3) {
       const numbered = live.map((each) =>
         each.isOneWay ? { id: ONE_WAY_ID, body: each.body } : each,
@@ -171,6 +205,8 @@ export class Requester {
   private written(pending: PendingRequest, link: Link, large: LargeFrame | undefined): void {
     pending.link = link
     pending.large = large
+    // The request may have to be sent again, and by then the caller may have reused its buffer.
+    if (link.unprovenAfter !== undefined) pending.body = withOwnData(pending.body)
     if (pending.isOneWay) this.inFlight.remove(pending.id)
   }
 }
@@ -185,6 +221,12 @@ function withdraw(now: number, pending: PendingRequest): boolean {
   }
   link.send(now, { type: 'cancel', id })
   return false
+}
+
+function withOwnData(body: OutgoingRequest): OutgoingRequest {
+  if (typeof body.data === 'string') return body
+  const data = Buffer.from(body.data)
+  return { ...body, data, settle: (result) => body.settle(result) }
 }
 
 function isPartlyUnsent({ large }: PendingRequest): boolean {

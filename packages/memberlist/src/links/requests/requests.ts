@@ -166,6 +166,14 @@ export class LinkRequests {
     }
   }
 
+  isWaitingFor(peer: Peer): boolean {
+    return this.requesters.get(peer)?.isWaiting === true
+  }
+
+  resumed(now: number, link: Link, seen: number): void {
+    this.requesters.get(link.peer)?.resumed(now, seen)
+  }
+
   needsLink(peer: Peer): boolean {
     return this.requesters.get(peer)?.needsLink === true
   }

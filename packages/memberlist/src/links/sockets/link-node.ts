@@ -58,6 +58,8 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
    * the `LinkNode`.
    */
   unlinked?(peer: string): void
+  /** Whether unused links may do without frequent probes at the moment. Default: false. */
+  mayIdle?(): boolean
   /** Reports a problem and what to do about it, with the address if it concerns a single member. */
   warn(code: LinkWarning, text: string, host?: string, port?: number): void
 }

@@ -158,8 +158,10 @@ export class LinkTopics {
    */
   watch(now: number, peer: Peer): void {
     const { publisher } = peer
-    if (publisher === undefined || publisher.isSilent || !peer.isPresent) return
+    if (publisher === undefined || publisher.isSilent || !peer.isPresent || peer.link?.isIdle)
+      return
     if (now - peer.lastReceivedAt < this.limits.silenceMs) return
+    if (peer.link !== undefined && peer.link.wokeAt + this.limits.silenceMs > now) return
     publisher.isSilent = true
     this.subscriber.lost(now, peer, 'silent')
   }

@@ -139,6 +139,7 @@ export class SharedLinks {
         this.serve(request, (response) => node.respond(request, response))
       },
       warn: (...given) => internal.messages.warn(...given),
+      mayIdle: () => true,
       // These links subscribe to no topics.
       deliver: () => undefined,
       gap: () => undefined,

@@ -139,6 +139,12 @@ export class PubSub {
     return this.inbox.nextSlice()
   }
 
+  /** Whether this process subscribes to any topic besides hearsay's internal ones. */
+  get hasApplicationTopics(): boolean {
+    for (const { isUrgent } of this.receivers.values()) if (!isUrgent) return true
+    return false
+  }
+
   unsubscribe(topic: string): void {
     const receiver = this.receivers.get(topic)
     if (receiver === undefined) return
