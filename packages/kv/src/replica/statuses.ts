@@ -10,6 +10,11 @@ import type { ReplicaPeer } from './peers.ts'
 const ANNOUNCE_MS = 5_000
 const ANNOUNCED_AT_ONCE = 3
 /**
+ * A replica is calm once nothing has changed or disagreed for this long. It then asks only one peer
+ * in each such period. In a cluster so small that we ask all peers each time, it is never calm.
+ */
+const CALM_MS = 15_000
+/**
  * In each round (`ROUND_MS`), we request a status from peers that may have writes that we lack.
  * This is the maximum number of such requests per round.
  */
@@ -32,6 +37,9 @@ const MOST_CLOCK_DELAY_MS = 1_000
 export class Statuses {
   private readonly core: ReplicaCore
   private readonly comparisons: Comparisons
+  private disturbedAt = 0
+  private askedAt = 0
+  private isAnswerDue = false
   private lastSum = 0
   private roundsToAnnounce = 0
   private announcedAt = Number.NEGATIVE_INFINITY
@@ -48,10 +56,11 @@ export class Statuses {
       if (this.isInDoubt(peer) && asked++ < ASKED_AT_ONCE) this.ask(peer)
     }
     if (state.entries.total !== this.lastSum) this.roundsToAnnounce = ROUNDS_AFTER_CHANGE
+    if (asked > 0 || this.roundsToAnnounce > 0) this.disturbedAt = at.now
     this.lastSum = state.entries.total
     if (at.now - this.announcedAt >= ANNOUNCE_MS) {
       this.announcedAt = at.now
-      for (const peer of this.randomPeers(ANNOUNCED_AT_ONCE)) this.ask(peer)
+      for (const peer of this.randomPeers(this.countToAsk())) this.ask(peer)
       const complaint = clock.complaint(at)
       if (complaint !== undefined) this.core.warn('clock', complaint)
     } else if (this.roundsToAnnounce > 0) {
@@ -61,6 +70,8 @@ export class Statuses {
   }
 
   ask(peer: ReplicaPeer): void {
+    this.askedAt = this.core.at.now
+    this.isAnswerDue = true
     this.sendStatus(peer, true)
   }
 
@@ -68,6 +79,8 @@ export class Statuses {
     const { at, peers, clock, state } = this.core
     peer.sum = status.sum
     const isSame = status.sum === state.entries.total
+    if (status.answerTo > 0) this.isAnswerDue = false
+    if (!this.agrees(status)) this.disturbedAt = at.now
     // Before we conclude from equal checksums that we have caught up with this peer, ask it for a
     // fresh status. A status that we did not ask for may be old, because it may have been queued
     // for an earlier process with our name.
@@ -103,6 +116,19 @@ export class Statuses {
     }
     peer.differences++
     if (peer.differences > 1 || !peer.isCaughtUpWith) this.comparisons.begin(peer)
+  }
+
+  private agrees({ sum, historySum, clockMs }: MessageOf<'status'>): boolean {
+    const { at, settings, state } = this.core
+    const isSkewed = Math.abs(clockMs - at.wallMs) > settings.maxSkewMs
+    return sum === state.entries.total && historySum === state.history.sum && !isSkewed
+  }
+
+  private countToAsk(): number {
+    const { at, clock, peers } = this.core
+    if (this.isAnswerDue || clock.errorMs(at) !== 0) this.disturbedAt = at.now
+    const isCalm = peers.all.length > ANNOUNCED_AT_ONCE && at.now - this.disturbedAt >= CALM_MS
+    return isCalm ? Number(at.now - this.askedAt >= CALM_MS) : ANNOUNCED_AT_ONCE
   }
 
   private isInDoubt(peer: ReplicaPeer): boolean {
