@@ -42,7 +42,10 @@ export const linkLimits = {
    * If a peer sends more, its link is closed.
    */
   windowBytes: 256 * 1024,
-  /** How many unconfirmed bytes a link may have in flight: when it is new, and at most. */
+  /**
+   * How many unconfirmed bytes a link may have in flight: when it is new, and at most. A link to a
+   * distant peer, whose line may be thin, starts with half as many.
+   */
   firstWindowBytes: 16 * 1024,
   maxWindowBytes: 16 * 1024 * 1024,
   /** The slowest line to a peer that the links are made for. We warn about a slower one. */

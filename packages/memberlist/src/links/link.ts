@@ -324,9 +324,10 @@ export class Link {
   confirmed(now: number): boolean {
     const { window, lanes } = this
     const number = this.version < 6 ? this.probesAnswered : this.checkpointsReached
-    if (!window.confirm(now, number)) return false
+    const isWaiting = lanes.queuedBytes > 0
+    if (!window.confirm(now, number, isWaiting)) return false
     if (window.isSlow) this.movedSlowly(now)
-    else if (lanes.queuedBytes > 0) this.peer.movedAt = now
+    else if (isWaiting) this.peer.movedAt = now
     this.connection.pipe.limitRecords?.(window.pieceBytes)
     // A window that has shrunk may be filled by the bytes after the last checkpoint.
     if (window.needsCheckpoint) this.checkpoint(now)

@@ -58,7 +58,7 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
 /** The longest time between two checks of all peers. */
 const WATCH_MS = 1_000
 /** On a slow line, headers, retransmissions and gossip may leave only this share for our data. */
-const PAYLOAD_SHARE = 0.6
+const PAYLOAD_SHARE = 0.5
 
 export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
   /** Overrides the limits, so that tests can use smaller ones. */

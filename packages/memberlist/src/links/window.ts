@@ -25,8 +25,13 @@ const BURST_MS = 10
 const KEPT_UP_SHARE = 0.75
 const PIECES_PER_WINDOW = 8
 /** The smallest piece fits into one packet, together with its checkpoint. */
-const MIN_PIECE_BYTES = 1_200
+const MIN_PIECE_BYTES = 1_024
 const MIN_BYTES = 3 * MIN_PIECE_BYTES
+/**
+ * A thin line loses packets, and confirms a burst of up to this size after each retransmission. Such
+ * a burst says nothing about its rate.
+ */
+const LOSS_BURST_BYTES = 32 * 1024
 /** A thin line cannot make a round trip this quickly. */
 const NEAR_MS = 10
 /** Even the slowest line confirms a piece in this time. */
@@ -52,9 +57,12 @@ export class LinkWindow {
   private lastOffset = 0
   private readonly checkpoints: Checkpoint[] = []
   private sample: Sample = { since: Number.NEGATIVE_INFINITY, awaitedBytes: 0, bytes: 0 }
-  private formerSampleBytes = 0
-  /** Describes the latest samples in a row that have left much of the data unconfirmed. */
-  private readonly saturation = { samples: 0, bytes: 0, durationMs: 0 }
+  private former = this.sample
+  /**
+   * Set while the line is saturated. That begins and ends with two samples in a row. A single one
+   * proves nothing, since a thread may have been blocked or a packet lost.
+   */
+  private saturation: { readonly since: number; readonly offset: number } | undefined
   private wasSlow = false
   private isLifted = false
   /** The shortest round trip so far. */
@@ -65,6 +73,7 @@ export class LinkWindow {
     this.limits = limits
     this.roundTripMs = isLocal ? 0 : Math.min(roundTripMs, MAX_ROUND_TRIP_MS)
     this.bytes = isLocal ? limits.maxWindowBytes : limits.firstWindowBytes
+    if (this.roundTripMs > NEAR_MS) this.bytes /= 2
     if (isLocal) this.lift()
   }
 
@@ -85,15 +94,14 @@ export class LinkWindow {
 
   /** Whether the line is saturated, and so thin that queued data has a long wait. */
   get isSlow(): boolean {
-    return this.saturation.samples > 1 && this.bytes < this.limits.waitingBytes
+    return this.saturation !== undefined && this.bytes < this.limits.waitingBytes
   }
 
   /** The rate of a line that has been saturated for a while, or else undefined. */
   get kbitPerSecond(): number | undefined {
-    const { samples, bytes, durationMs } = this.saturation
-    return durationMs >= RATE_MS && samples > PIECES_PER_WINDOW
-      ? (8 * bytes) / durationMs
-      : undefined
+    const { saturation, sample } = this
+    if (saturation === undefined || sample.since - saturation.since < RATE_MS) return undefined
+    return (8 * (this.confirmedBytes - saturation.offset)) / (sample.since - saturation.since)
   }
 
   get needsCheckpoint(): boolean {
@@ -130,8 +138,11 @@ export class LinkWindow {
     this.checkpoints.push({ number, offset: this.sentBytes, sentAt: now })
   }
 
-  /** Handles the peer's answer with this number. Returns whether it confirms any bytes. */
-  confirm(now: number, number: number): boolean {
+  /**
+   * Handles the peer's answer with this number. Returns whether it confirms any bytes.
+   * @param isWaiting whether more data is waiting for room
+   */
+  confirm(now: number, number: number, isWaiting: boolean): boolean {
     const checkpoint = this.checkpoints.at(0)
     if (checkpoint === undefined || checkpoint.number > number) return false
     this.checkpoints.shift()
@@ -140,31 +151,38 @@ export class LinkWindow {
     const { sample, limits } = this
     sample.bytes += checkpoint.offset - this.confirmedBytes
     this.confirmedBytes = checkpoint.offset
-    this.bytes = Math.min(Math.max(this.bytes, 2 * sample.bytes), limits.maxWindowBytes)
-    if (sample.bytes < KEPT_UP_SHARE * sample.awaitedBytes) return true
-    this.saturation.samples = this.saturation.bytes = this.saturation.durationMs = 0
-    // Skip the first doublings on a fast line, since each costs a busy process a long turn. A line
-    // that has been slow is not trusted, because a retransmission also ends in a burst.
+    const isKeptUp = hasKeptUp(sample)
+    if (isKeptUp || sample.bytes > LOSS_BURST_BYTES)
+      this.resize(Math.max(this.bytes, 2 * sample.bytes))
+    // If there was too little data to fill the window, the line was not the limit.
+    const isDrained = this.checkpoints.length === 0 && !isWaiting
+    if (isDrained || (isKeptUp && hasKeptUp(this.former))) this.saturation = undefined
+    // Skip the first doublings on a fast line, since each costs a busy process a long turn.
     const isBurst =
       now - sample.since <= BURST_MS && sample.bytes >= KEPT_UP_SHARE * limits.firstWindowBytes
-    if (isBurst && !this.wasSlow) this.bytes = Math.max(this.bytes, 2 * limits.partBytes)
+    if (isKeptUp && isBurst && !this.wasSlow)
+      this.resize(Math.max(this.bytes, 2 * limits.partBytes))
     return true
   }
 
   private nextSample(now: number): void {
-    const { sample, saturation } = this
-    if (sample.bytes < KEPT_UP_SHARE * sample.awaitedBytes) {
-      saturation.samples++
-      saturation.bytes += sample.bytes
-      saturation.durationMs += now - sample.since
-    }
-    // One poor sample proves nothing, since either thread may have been blocked in its middle.
-    if (saturation.samples > 1) {
-      const wanted = Math.max(2 * sample.bytes, 2 * this.formerSampleBytes, MIN_BYTES)
-      this.bytes = Math.min(this.bytes, wanted)
+    const { sample, former } = this
+    if (!hasKeptUp(sample) && (this.saturation !== undefined || !hasKeptUp(former))) {
+      this.saturation ??= { since: now, offset: this.confirmedBytes }
+      const best = Math.max(sample.bytes, former.bytes)
+      const rate = (sample.bytes + former.bytes) / (now - former.since)
+      this.resize(2 * (best > LOSS_BURST_BYTES ? best : rate * (this.roundTripMs + SAMPLE_MS)))
     }
     this.wasSlow ||= this.isSlow
-    this.formerSampleBytes = sample.bytes
+    this.former = sample
     this.sample = { since: now, awaitedBytes: this.lastOffset - this.confirmedBytes, bytes: 0 }
   }
+
+  private resize(bytes: number): void {
+    this.bytes = Math.min(Math.max(bytes, MIN_BYTES), this.limits.maxWindowBytes)
+  }
+}
+
+function hasKeptUp({ bytes, awaitedBytes }: Sample): boolean {
+  return bytes >= KEPT_UP_SHARE * awaitedBytes
 }
