@@ -212,7 +212,7 @@ export class Link {
     this.limits = limits
     const { pipe } = connection
     this.window = new LinkWindow(limits, now - connection.since, pipe.isLocal === true)
-    pipe.limitRecords?.(this.window.pieceBytes)
+    pipe.limitRecords?.(this.window.recordBytes)
     this.lanes = new Lanes(this, limits)
     this.arrivals = new Arrivals(pipe, limits)
     this.peer = peer
@@ -328,11 +328,18 @@ export class Link {
     if (!window.confirm(now, number, isWaiting)) return false
     if (window.isSlow) this.movedSlowly(now)
     else if (isWaiting) this.peer.movedAt = now
-    this.connection.pipe.limitRecords?.(window.pieceBytes)
+    this.connection.pipe.limitRecords?.(window.recordBytes)
     // A window that has shrunk may be filled by the bytes after the last checkpoint.
     if (window.needsCheckpoint) this.checkpoint(now)
     lanes.advance(now)
     return true
+  }
+
+  /** Ignores the window from now on. When a process exits, only what its kernel has still arrives. */
+  sendAll(now: number): void {
+    this.window.lift()
+    this.connection.pipe.limitRecords?.(this.window.recordBytes)
+    this.lanes.advance(now)
   }
 
   movedSlowly(now: number): void {

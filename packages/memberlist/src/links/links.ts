@@ -167,9 +167,7 @@ export class Links {
     this.connector.isExiting = isExiting
     this.connector.isLeaving = true
     for (const peer of this.connector.peers.values()) {
-      // The process may exit at any moment, and only what the kernel has by then still arrives.
-      peer.link?.window.lift()
-      peer.link?.lanes.advance(now)
+      peer.link?.sendAll(now)
       if (peer.link !== undefined) this.topics.pump(now, peer.link)
       // No link will open any more, so fail the requests that are waiting for one.
       else this.requests.lost(peer)

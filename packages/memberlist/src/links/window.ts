@@ -34,8 +34,8 @@ const MIN_BYTES = 3 * MIN_PIECE_BYTES
 const LOSS_BURST_BYTES = 32 * 1024
 /** A thin line cannot make a round trip this quickly. */
 const NEAR_MS = 10
-/** Even the slowest line confirms a piece in this time. */
-const BLOCKED_MS = 750
+/** Even the slowest line confirms a record in this time. */
+const BLOCKED_MS = 900
 /** How long we watch a saturated line before we state its rate. */
 const RATE_MS = 20_000
 
@@ -87,6 +87,11 @@ export class LinkWindow {
     return Math.min(Math.max(share, MIN_PIECE_BYTES), this.limits.partBytes)
   }
 
+  /** A window needs several TLS records, or else any line would confirm it in one burst. */
+  get recordBytes(): number {
+    return this.isLifted ? Number.POSITIVE_INFINITY : Math.max(this.bytes / 4, MIN_PIECE_BYTES)
+  }
+
   /** The share of the window that is due to distance: the data of two round trips. */
   get distanceBytes(): number {
     return (this.bytes * this.roundTripMs) / (this.roundTripMs + SAMPLE_MS)
@@ -115,7 +120,11 @@ export class LinkWindow {
   blockedInMs(now: number): number {
     const { waitingBytes } = this.limits
     const oldest = this.checkpoints.at(0)
-    const mayWiden = !this.wasSlow && this.roundTripMs <= NEAR_MS && this.bytes < waitingBytes
+    const mayWiden =
+      !this.wasSlow &&
+      hasKeptUp(this.sample) &&
+      this.roundTripMs <= NEAR_MS &&
+      this.bytes < waitingBytes
     if (oldest === undefined || this.hasRoom || !mayWiden) return Number.POSITIVE_INFINITY
     return Math.max(0, Math.ceil(Math.max(oldest.sentAt, this.sample.since) + BLOCKED_MS - now))
   }

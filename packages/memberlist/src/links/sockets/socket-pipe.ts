@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer'
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
-import type { TLSSocket } from 'node:tls'
 import { realTimers, systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
 import type { LinkPipe, PipeHandler, Tail } from './environment.ts'
@@ -12,10 +11,14 @@ export class SocketPipe implements LinkPipe {
   /** The id of the key with which the connection was opened. */
   readonly keyId: string
   readonly isLocal: boolean
-  private readonly socket: Socket & Partial<Pick<TLSSocket, 'setMaxSendFragment'>>
+  private readonly socket: Socket
   /** The socket below TLS. */
   private readonly raw: Socket
   private recordBytes = MAX_RECORD_BYTES
+  /** The thread's total busy time at the last write, if that write left frames in the queue. */
+  private splitAtMs: number | undefined
+  /** Until this time, the queue is written all at once. */
+  private wholeUntil = 0
   /**
    * A secret identifier of this connection, which only its two ends know. It is undefined if the
    * connection is not encrypted.
@@ -74,14 +77,7 @@ export class SocketPipe implements LinkPipe {
   }
 
   limitRecords(bytes: number): void {
-    const recordBytes = Math.min(bytes + PIECE_HEAD_BYTES, MAX_RECORD_BYTES)
-    if (recordBytes === this.recordBytes || this.socket.destroyed) return
-    this.recordBytes = recordBytes
-    try {
-      this.socket.setMaxSendFragment?.(recordBytes)
-    } catch {
-      // Not every runtime implements this call. Full records only make the link's window coarser.
-    }
+    if (this.name !== undefined) this.recordBytes = bytes
   }
 
   /**
@@ -160,7 +156,8 @@ export class SocketPipe implements LinkPipe {
    * with the peer's unread last messages.
    */
   private flushUnlessStale(): void {
-    if (!this.wasBusy() || !this.awaitsShortTurn) this.flush()
+    if (!this.wasBusy()) this.flushRecord()
+    else if (!this.awaitsShortTurn) this.flush()
     // Defer here, and again in `flushAfterPoll`. A task that is deferred only once may run before
     // Node has polled the sockets.
     else systemClock.defer(() => this.flushAfterPoll(MAX_POLLS))
@@ -171,7 +168,8 @@ export class SocketPipe implements LinkPipe {
       const wasBusy = this.wasBusy()
       if (wasBusy && pollsLeft === 1 && !isAlwaysBusy) stayBusyUntilShortTurn()
       if (wasBusy && this.awaitsShortTurn) this.flushAfterPoll(pollsLeft - 1)
-      else this.flush()
+      else if (wasBusy) this.flush()
+      else this.flushRecord()
     })
   }
 
@@ -187,7 +185,36 @@ export class SocketPipe implements LinkPipe {
     return this.busyMs - before >= STALE_MS
   }
 
+  /**
+   * Writes about `recordBytes` of the queue, which TLS makes one record. The rest follows in later
+   * turns of the event loop, unless those are long. `setMaxSendFragment` is no alternative, because
+   * OpenSSL never raises that limit again.
+   */
+  private flushRecord(): void {
+    const { queue, queuedBytes, recordBytes } = this
+    if (this.busyMs - (this.splitAtMs ?? this.busyMs) >= TOO_BUSY_TO_SPLIT.turnMs) {
+      this.wholeUntil = systemClock.now() + TOO_BUSY_TO_SPLIT.forMs
+    }
+    const isTooLong = recordBytes < MAX_RECORD_BYTES && queuedBytes > recordBytes
+    if (!isTooLong || systemClock.now() < this.wholeUntil) {
+      this.flush()
+      return
+    }
+    let count = 0
+    this.queuedBytes = 0
+    while (this.queuedBytes < recordBytes || queue[count]?.length < TINY_FRAME_BYTES) {
+      this.queuedBytes += queue[count++].length
+    }
+    const rest = queue.splice(count)
+    const restBytes = queuedBytes - this.queuedBytes
+    this.flush()
+    this.queue = rest
+    this.queuedBytes = restBytes
+    if (restBytes > 0) this.splitAtMs = this.busyMs
+  }
+
   private flush(): void {
+    this.splitAtMs = undefined
     const { socket, queuedBytes } = this
     if (queuedBytes === 0) return
     const queue = joinAdjacent(this.queue)
@@ -241,8 +268,10 @@ export class SocketPipe implements LinkPipe {
 
 const CLOSE_MS = 1_000
 const MAX_RECORD_BYTES = 16_384
-/** A record has this much room for the header of a part, and for the checkpoint after the part. */
-const PIECE_HEAD_BYTES = 32
+/** After a turn of `turnMs` between two small records, we write full ones for `forMs`. */
+const TOO_BUSY_TO_SPLIT = { turnMs: 30, forMs: 2_000 }
+/** A frame below this size, such as a checkpoint, stays in the record with the data before it. */
+const TINY_FRAME_BYTES = 16
 /** From this average frame size on, writing each frame separately is cheaper than concatenating. */
 const LARGE_FRAME_BYTES = 2_048
 const MAX_POLLS = 3
