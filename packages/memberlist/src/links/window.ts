@@ -81,7 +81,7 @@ export class LinkWindow {
     return this.isLifted || this.sentBytes - this.confirmedBytes < this.bytes
   }
 
-  /** The size of a part of a frame, and the distance between two checkpoints. */
+  /** The size of a part of a frame. */
   get pieceBytes(): number {
     const share = Math.floor(this.bytes / PIECES_PER_WINDOW)
     return Math.min(Math.max(share, MIN_PIECE_BYTES), this.limits.partBytes)
@@ -110,7 +110,8 @@ export class LinkWindow {
   }
 
   get needsCheckpoint(): boolean {
-    return !this.isLifted && this.sentBytes - this.lastOffset >= this.pieceBytes
+    const apartBytes = Math.max(Math.floor(this.bytes / PIECES_PER_WINDOW), MIN_PIECE_BYTES)
+    return !this.isLifted && this.sentBytes - this.lastOffset >= apartBytes
   }
 
   /**

@@ -142,6 +142,8 @@ describe('batching within one turn of the event loop', () => {
 
   it('sends a request exactly once over the next link if the current link breaks before the request is written', () => {
     const { network, a, b } = linked()
+    // If both sides dial at once, the next link may itself be replaced after the request is written.
+    network.walled.add('a')
     a.ask('b', 'r1')
     for (const end of [...a.ends, ...b.ends]) end.reset()
     network.run(1_000)
