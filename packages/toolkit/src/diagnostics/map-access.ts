@@ -34,8 +34,8 @@ export interface MapAnswer {
 
 /**
  * A member's reply about one map. `hasMaps` means that the member is ready and has a replica of the
- * maps. `isOpen` means that it has opened this map, for its application or to answer an operator's
- * request.
+ * maps. `isOpen` means that its application has opened this map. Releases up to 0.10 also count an
+ * operator's request.
  */
 interface MapStatus {
   readonly hasMaps: boolean
@@ -75,7 +75,7 @@ export class MapAccess {
     })
     node.requests.handle(MAP, isRequest, async (request, context) => {
       checkName(request.map)
-      const map = maps.get(request.map)
+      const map = maps.unopened(request.map)
       const others = map.size === 0 && { otherMaps: this.someNames() }
       const answer = await (request.action === 'list'
         ? turns.run(context, () => this.list(map, request))
@@ -109,8 +109,8 @@ export class MapAccess {
   }
 
   /**
-   * Whether any process has opened a map of this name, for its application or to answer an
-   * operator's request. A process that does not answer in time is ignored.
+   * Whether the application has opened a map of this name in any process. A process that does not
+   * answer in time is ignored.
    */
   async isUsed(map: string, timeoutMs: number): Promise<boolean> {
     return (await this.find(map, timeoutMs, ({ isOpen }) => isOpen)) !== undefined

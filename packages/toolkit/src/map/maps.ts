@@ -149,8 +149,8 @@ export class Maps implements Feature {
   }
 
   /**
-   * Whether this process has the map open, for example through `cluster.map` or to answer an
-   * operator's request. An unused map stops being open if it is garbage collected.
+   * Whether the application has the map open in this process. An unused map stops being open
+   * if it is garbage collected.
    */
   isOpen(name: string): boolean {
     return this.opened.get(prefixOf(name)) !== undefined
@@ -181,6 +181,14 @@ export class Maps implements Feature {
     const prefix = prefixOf(name)
     const known = this.opened.get(prefix)
     if (known !== undefined) return known
+    const map = this.unopened(name)
+    this.opened.keep(prefix, map)
+    return map
+  }
+
+  /** Gives access to a map without making it count as open. Do not add listeners to the result. */
+  unopened(name: string): ReplicatedMap {
+    const prefix = prefixOf(name)
     const map: ReplicatedMap = new ReplicatedMap<unknown>(name, {
       index: this.indexOf(prefix),
       logger: this.node.logger,
@@ -191,7 +199,6 @@ export class Maps implements Feature {
       failed: (error) =>
         this.node.failed(`A listener of the map "${name}"`, error, { kind: 'map', name }),
     })
-    this.opened.keep(prefix, map)
     return map
   }
 

@@ -436,6 +436,17 @@ it('an operator can list, set and delete the keys of a map, and long lists are t
   })
 })
 
+it("a map counts as used once the application opens it, but not after an operator's requests", async () => {
+  const { members } = await virtualCluster(2)
+  const { maps } = inspectorOf(members[0])
+  for (const action of ['list', 'set', 'get', 'delete']) {
+    await maps.ask({ action, map: 'config', key: 'a', value: 1 }, 1_000)
+  }
+  expect(await maps.isUsed('config', 1_000)).toBe(false)
+  members[1].map('config')
+  expect(await maps.isUsed('config', 1_000)).toBe(true)
+})
+
 it('an operator can delete a map key even through a process that has not received that key yet', async () => {
   const {
     network,
