@@ -95,7 +95,7 @@ interface Bodies {
   }
   /**
    * Acknowledges `bytes` bytes of large-frame parts, so that the peer may send that many more bytes
-   * in the same lane.
+   * in the same lane. With 0 bytes, it reports that an incomplete frame is arriving slowly.
    */
   taken: { lane: number; bytes: number }
   ping: object

@@ -308,6 +308,7 @@ export class Links {
         return this.handlePart(now, link, frame)
       case 'taken':
         if (!link.lanes.taken(now, frame.lane, frame.bytes)) return false
+        if (frame.bytes === 0) link.movedSlowly(now)
         peer.movedAt = now
         this.topics.pump(now, link)
         this.topics.settle(now)
@@ -364,7 +365,7 @@ export class Links {
     if (link.arrivals.poll(now)) {
       this.heard(now, link)
       link.movedSlowly(now)
-      link.send(now, { type: 'ping' })
+      link.send(now, { type: 'taken', lane: 0, bytes: 0 })
     }
     if (link.isSlow) this.alarm.watchAfter(now, this.limits.probeAfterMs)
   }

@@ -76,7 +76,9 @@ describe('a transfer on a slow line', () => {
     network.run(2_000)
     up.kbitPerSecond = 64
     a.publish('t', text(300_000))
-    network.run(50_000)
+    network.run(7_000)
+    expect(a.links.liveness.stalledMs(network.now, 'b0')).toBeLessThan(1_000)
+    network.run(43_000)
     expect(b.delivered).toHaveLength(3)
     expect(end.isOpen).toBe(true)
   })
