@@ -35,10 +35,13 @@ export class CheckedEntries {
   }
 
   /**
+   * Starts a reading of the database, and discards the entries of any earlier reading.
    * @param expected the number of records that the database says it has, used to compute the
    * progress
    */
   begin(expected: number): void {
+    for (const { memory } of this.parts.splice(0)) memory.resize(0)
+    this.count = 0
     this.expected = expected
   }
 
@@ -56,10 +59,6 @@ export class CheckedEntries {
     this.parts.push({ memory, lengths })
     this.count += pairs.length
     this.onProgress?.(this.count / Math.max(1, this.count, this.expected) / 2)
-  }
-
-  discard(): void {
-    for (const { memory } of this.parts.splice(0)) memory.resize(0)
   }
 
   /**

@@ -18,6 +18,8 @@ export const CHECKSUM_BYTES = 4
  */
 export const spaces = { entry: 0x65, meta: 0x6d, ledger: 0x6c } as const
 
+export const ledgerKey = Buffer.from([spaces.ledger])
+
 export function storedKey(space: number, key: Uint8Array): Buffer {
   const stored = Buffer.allocUnsafe(1 + key.length)
   stored[0] = space

@@ -5,7 +5,7 @@ import type { Storage } from './storage.ts'
  * next attempt to open it.
  */
 export async function closingOnFailure<Opened>(
-  storage: Storage | undefined,
+  storage: Pick<Storage, 'close'> | undefined,
   open: () => Promise<Opened>,
 ): Promise<Opened> {
   try {

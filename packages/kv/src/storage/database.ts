@@ -3,7 +3,9 @@ import { join } from 'node:path'
 import type { ClassicLevel } from 'classic-level'
 import { KvError } from '../errors.ts'
 import { reasonOf } from './disk.ts'
-import { linkAll, removeAll, snapshotPath } from './snapshot.ts'
+import { linkAll, namesIn, removeAll } from './folders.ts'
+import { isManifestOutdated } from './logs.ts'
+import { scratchDirectory } from './snapshot.ts'
 import { damagedTables } from './tables.ts'
 
 export type Database = ClassicLevel<Buffer, Buffer>
@@ -28,22 +30,32 @@ const SCAN_BYTES = 1_048_576
  */
 const SCAN_RECORDS = 1_000
 
+/** Bounds that sort before and after every stored key. */
+export const FIRST_KEY: Buffer = Buffer.from([0])
+export const LAST_KEY: Buffer = Buffer.from([255])
+
+/** Whether the directory has a database or the remains of one. An interrupted creation is neither. */
+export async function hasDatabase(path: string): Promise<boolean> {
+  return (await namesIn(path)).some((name) => /^(CURRENT$|\d+\.(?!dbtmp))/.test(name))
+}
+
 /**
- * Opens the LevelDB at this path, and by default creates it if necessary. LevelDB uses a file lock
- * of the operating system, which is released however the process exits.
+ * Opens the LevelDB at this path. That can delete records, so use `openSafely` for the store's own
+ * directory. LevelDB uses a file lock of the operating system, which is released however the process
+ * exits.
  * @param checksTables false skips the verification of the table files, if they have been verified
  * before
  * @throws KvError if another process uses the database, or if the operating system reports an
- * error. Any other error means that the files are damaged. With `createIfMissing: false`, the
- * operating system's errors are not converted to a KvError either
+ * error. Any other error means that the files are damaged.
  */
 export async function openDatabase(
   path: string,
-  { createIfMissing = true, checksTables = true } = {},
+  { createIfMissing = false, checksTables = true } = {},
 ): Promise<Database> {
   const Level = await loadLevel()
   const damaged: string[] = []
   if (checksTables) for await (const { name } of damagedTables(path)) damaged.push(name)
+  const isOutdated = await isManifestOutdated(path)
   const database: Database = new Level(path, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
@@ -53,11 +65,11 @@ export async function openDatabase(
     maxOpenFiles: 74,
   })
   try {
-    // LevelDB must not read a damaged table, but we still need to know whether another process uses
-    // the database. So if a table is damaged, open with contradictory options: LevelDB then tries
-    // to take the lock, and fails before it reads any table.
+    // LevelDB must not read a damaged table or an outdated manifest, but we still need to know whether
+    // another process uses the database. So open with contradictory options: LevelDB then tries to
+    // take the lock, and fails before it reads any file.
     const failing = { createIfMissing: false, errorIfExists: true }
-    await database.open(damaged.length === 0 ? { createIfMissing } : failing)
+    await database.open(damaged.length === 0 && !isOutdated ? { createIfMissing } : failing)
     return database
   } catch (error) {
     const { code, text } = reasonOf(error)
@@ -69,6 +81,7 @@ export async function openDatabase(
         error,
       )
     }
+    if (isOutdated && code !== 'LEVEL_IO_ERROR') throw new Error('its manifest is outdated')
     if (damaged.length > 0 && code !== 'LEVEL_IO_ERROR') {
       // A power failure during a compaction can leave a partly written table that the database does
       // not use.
@@ -77,7 +90,7 @@ export async function openDatabase(
       }
       throw wrongChecksum(damaged[0])
     }
-    if (code === 'LEVEL_CORRUPTION' || missesFile(text) || !createIfMissing) throw error
+    if (code === 'LEVEL_CORRUPTION' || missesFile(text)) throw error
     throw unusable(path, text, error)
   }
 }
@@ -90,12 +103,11 @@ export async function openDatabase(
  * and overwrite a table that the other process is still writing.
  */
 async function opensWithout(path: string, tables: readonly string[]): Promise<boolean> {
-  const links = `${snapshotPath(path)}-trial`
+  const links = await scratchDirectory(path)
   try {
-    await removeAll(links)
     await linkAll(path, links)
     for (const name of tables) await removeAll(join(links, name))
-    await (await openDatabase(links, { createIfMissing: false })).close()
+    await (await openDatabase(links)).close()
     return true
   } catch {
     return false
@@ -118,7 +130,7 @@ function wrongChecksum(table: string): Error {
 }
 
 function missesFile(text: string): boolean {
-  return text.includes('No such file') || text.includes('cannot find the file')
+  return /No such file|cannot find the file|does not exist/.test(text)
 }
 
 /**
@@ -138,6 +150,19 @@ export function writeDurably(database: Database, operations: Operation[]): Promi
     else chain.del(each.key)
   }
   return chain.write({ sync: true })
+}
+
+/**
+ * Turns LevelDB's log into a table and starts a new log, by compacting an empty range. As with every
+ * compaction that we ask for, no write may be in flight: see `Compactor`.
+ */
+export function flushLog(database: Database): Promise<void> {
+  return database.compactRange(FIRST_KEY, FIRST_KEY)
+}
+
+/** The total size of the tables that the database uses. For all keys, LevelDB's estimate is exact. */
+export function tableBytes(database: Database): Promise<number> {
+  return database.approximateSize(FIRST_KEY, LAST_KEY)
 }
 
 /**

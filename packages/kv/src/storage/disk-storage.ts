@@ -1,10 +1,10 @@
 import { setImmediate } from 'node:timers/promises'
 import { KvError } from '../errors.ts'
 import type { CheckedEntries } from './checked-entries.ts'
-import { openDatabase } from './database.ts'
 import { diskIsFull, reasonOf } from './disk.ts'
-import { Files } from './files.ts'
-import { entriesOf } from './inspection.ts'
+import { Files, lastBatchOnly } from './files.ts'
+import { entriesOf, type Inspection } from './inspection.ts'
+import { DamageError, openSafely } from './opening.ts'
 import { reclaim } from './reclaim.ts'
 import {
   maxMetaRecords,
@@ -12,8 +12,9 @@ import {
   type StorageBatch,
   type StorageDamage,
   type StoredEntry,
+  type WatchedFiles,
 } from './storage.ts'
-import { freeBytes, LOG_BYTES, MIB, roomToContinue, usageOf } from './usage.ts'
+import { freeBytes, LOG_BYTES, roomText, roomToContinue, usageOf } from './usage.ts'
 
 /**
  * Waiting batches are grouped into one synced write until the group reaches this size. The limit
@@ -21,6 +22,9 @@ import { freeBytes, LOG_BYTES, MIB, roomToContinue, usageOf } from './usage.ts'
  */
 const GROUP_BYTES = 1_048_576
 const GROUP_RECORDS = 2_000
+/** A write first checks that the files are still there, unless the last check is this recent. */
+const PRESENCE_MS = 1_000
+const STEP_INTERVAL_MS = 20
 
 interface WaitingWrite {
   readonly batch: StorageBatch
@@ -28,21 +32,19 @@ interface WaitingWrite {
   readonly reject: (error: Error) => void
 }
 
-export interface InitialState {
-  readonly meta: Map<string, Uint8Array>
+interface InitialState {
+  readonly found: Inspection
   readonly damage?: StorageDamage | undefined
   /**
    * The open database. Undefined if the disk is full or read-only, so that it could not be opened
    * for writing.
    */
-  readonly files?: Files
-  /** The size of the current records. It is needed only if `files` is undefined. */
-  readonly liveBytes?: number
+  readonly files: Files | undefined
   readonly entries: CheckedEntries
 }
 
 /** A `Storage` that keeps its records in LevelDB. Create it with `openStorage`. */
-export class DiskStorage implements Storage {
+export class DiskStorage implements Storage, WatchedFiles {
   readonly damage: StorageDamage | undefined
   private readonly path: string
   private readonly maxBytes: number
@@ -55,6 +57,14 @@ export class DiskStorage implements Storage {
   private files: Files | undefined
   /** The size of the current records at the time when the disk began to refuse writes. */
   private liveBytes: number
+  /** The number of the last batch that was loaded or stored. A reopened database must hold it. */
+  private storedSequence: number
+  private areFilesLost = false
+  private presenceCheckedAt = Number.NEGATIVE_INFINITY
+  /** The callers of `hasLostFiles` that wait for the next check. */
+  private readonly presenceWaiters: ((areFilesLost: boolean) => void)[] = []
+  /** Set while a compaction leaves the database to the writers, between two of its steps. */
+  private stepTimer: NodeJS.Timeout | undefined
   /**
    * Whether we have tried to free space on the full disk (`reclaim`). An attempt reads the whole
    * store, so we do not repeat it until the database has opened successfully.
@@ -62,20 +72,17 @@ export class DiskStorage implements Storage {
   private hasTriedReclaiming = false
   /** The batches that are not being written yet. The store limits how many there can be. */
   private waiting: WaitingWrite[] = []
-  private writing: Promise<void> | undefined
+  private working: Promise<void> | undefined
   private closed: Promise<void> | undefined
 
-  constructor(
-    path: string,
-    { files, entries, meta, damage, liveBytes = 0 }: InitialState,
-    maxBytes: number,
-  ) {
+  constructor(path: string, { files, entries, found, damage }: InitialState, maxBytes: number) {
     this.path = path
     this.maxBytes = maxBytes
-    this.liveBytes = liveBytes
+    this.liveBytes = found.ledger.liveBytes
+    this.storedSequence = found.ledger.line.sequence
     this.files = files
     this.entries = entries
-    this.meta = meta
+    this.meta = found.meta
     this.damage = damage
   }
 
@@ -107,45 +114,98 @@ export class DiskStorage implements Storage {
     checkMetaCount(this.meta.size)
     return new Promise((resolve, reject) => {
       this.waiting.push({ batch, resolve, reject })
-      this.writing ??= this.writeAll()
+      this.working ??= this.work()
+    })
+  }
+
+  hasLostFiles(): Promise<boolean> {
+    if (this.closed !== undefined) return Promise.resolve(this.areFilesLost)
+    return new Promise((resolve) => {
+      this.presenceWaiters.push(resolve)
+      this.working ??= this.work()
     })
   }
 
   /**
-   * Writes the waiting batches until none is left. Batches that arrive during one sync are written
-   * together in the next.
+   * Takes turns between checking the files, writing and compacting, until nothing is left to do. Only
+   * this loop changes the database, so a write and a compaction are never in flight together.
    */
-  private async writeAll(): Promise<void> {
+  private async work(): Promise<void> {
     // Wait for a microtask, so that the caller's other synchronous writes join the first group.
     await Promise.resolve()
-    let isRetry = false
-    while (this.waiting.length > 0) {
-      const group = this.takeGroup()
-      try {
-        this.files ??= await this.reopen()
-        this.entries = undefined
-        await this.files.write(
-          group.map(({ batch }) => batch),
-          this.maxBytes,
-        )
-        isRetry = false
-        for (const { resolve } of group.splice(0)) resolve()
-        await this.files.confirm()
-      } catch (error) {
-        // After a failed write, LevelDB's log may end in the middle of a record. Later records in that
-        // log could not be read again. Opening the database again starts a new log.
-        const files = this.files
-        this.files = undefined
-        this.liveBytes = files?.liveBytes ?? this.liveBytes
-        await files?.[Symbol.asyncDispose]().catch(() => undefined)
-        this.waiting.unshift(...group)
-        isRetry = !isRetry && diskIsFull(error) && (await this.makeRoom().catch(() => false))
-        if (isRetry) continue
-        const refusal = await this.refusal(error)
-        for (const { reject } of this.waiting.splice(0)) reject(refusal)
+    while (this.waiting.length > 0 || this.presenceWaiters.length > 0 || this.isStepDue) {
+      const isCheckOld = Math.abs(Date.now() - this.presenceCheckedAt) >= PRESENCE_MS
+      if (isCheckOld || this.presenceWaiters.length > 0) await this.checkPresence()
+      // All batches that have waited for one step of a compaction go before the next step.
+      for (let due = this.waiting.length; due > 0 && this.waiting.length > 0; ) {
+        const group = this.takeGroup()
+        due -= group.length
+        await this.writeGroup(group)
       }
+      if (this.isStepDue) await this.stepCompaction()
     }
-    this.writing = undefined
+    this.working = undefined
+  }
+
+  private get isStepDue(): boolean {
+    return (
+      this.files?.compactor.hasWork === true &&
+      this.stepTimer === undefined &&
+      this.closed === undefined
+    )
+  }
+
+  private async stepCompaction(): Promise<void> {
+    await this.files?.compactor.step(this.maxBytes)
+    if (!this.isStepDue) return
+    this.stepTimer = setTimeout(() => {
+      this.stepTimer = undefined
+      this.working ??= this.work()
+    }, STEP_INTERVAL_MS).unref()
+  }
+
+  private async checkPresence(): Promise<void> {
+    const waiters = this.presenceWaiters.splice(0)
+    const isInDoubt =
+      this.files === undefined ? waiters.length > 0 : await this.files.presence.isInDoubt()
+    if (isInDoubt) {
+      // The reopening decides, since a complete copy of the files is as good as the originals.
+      await this.dropFiles()
+      this.files = await this.reopen().catch(() => undefined)
+    }
+    this.presenceCheckedAt = Date.now()
+    for (const resolve of waiters) resolve(this.areFilesLost)
+  }
+
+  /** Stores the batches with one sync. If that fails, all waiting batches are refused with them. */
+  private async writeGroup(group: WaitingWrite[], isRetry = false): Promise<void> {
+    try {
+      this.files ??= await this.reopen()
+      this.entries = undefined
+      await this.files.write(
+        group.map(({ batch }) => batch),
+        this.maxBytes,
+      )
+      this.storedSequence = this.files.sequence
+      for (const { resolve } of group.splice(0)) resolve()
+      await this.files.confirm()
+    } catch (error) {
+      // After a failed write, LevelDB's log may end in the middle of a record. Later records in that
+      // log could not be read again. Opening the database again starts a new log.
+      await this.dropFiles()
+      if (!isRetry && diskIsFull(error) && (await this.makeRoom().catch(() => false))) {
+        return this.writeGroup(group, true)
+      }
+      const refusal = await this.refusal(error)
+      for (const { reject } of [...group, ...this.waiting.splice(0)]) reject(refusal)
+    }
+  }
+
+  private async dropFiles(): Promise<void> {
+    const { files } = this
+    this.files = undefined
+    this.liveBytes = files?.liveBytes ?? this.liveBytes
+    await files?.[Symbol.asyncDispose]().catch(() => undefined)
   }
 
   private takeGroup(): WaitingWrite[] {
@@ -162,14 +222,19 @@ export class DiskStorage implements Storage {
   }
 
   private async reopen(): Promise<Files> {
-    // `Files.open` reads and checks the whole store, so first test cheaply whether LevelDB has room
-    // to open at all.
-    await (await openDatabase(this.path, { checksTables: false })).close()
-    this.hasTriedReclaiming = false
-    const files = await Files.open(this.path)
-    if (files.fault === undefined) return files
-    await files[Symbol.asyncDispose]()
-    throw new Error(`it is damaged (${files.fault}); restart the process to rebuild it`)
+    const { path, storedSequence } = this
+    try {
+      // `Files.open` reads and checks the whole store, so first test cheaply whether LevelDB has
+      // room to open at all.
+      await (await openSafely(path, { ...lastBatchOnly, storedSequence })).database.close()
+      this.hasTriedReclaiming = false
+      const { files } = await Files.open(path, { storedSequence })
+      this.areFilesLost = false
+      return files
+    } catch (error) {
+      if (error instanceof DamageError) this.areFilesLost = true
+      throw error
+    }
   }
 
   /**
@@ -188,10 +253,8 @@ export class DiskStorage implements Storage {
    * disk has that much.
    */
   private async missingRoom(): Promise<string> {
-    const neededMiB = Math.ceil(roomToContinue(this.liveBytes) / MIB)
-    const freeMiB = Math.floor((await freeBytes(this.path)) / MIB)
-    if (freeMiB >= neededMiB) return ''
-    return ` It needs ${neededMiB} MiB of free space, and has ${freeMiB} MiB.`
+    const [needed, free] = [roomToContinue(this.liveBytes), await freeBytes(this.path)]
+    return free >= needed ? '' : ` It needs ${roomText(needed, free)}.`
   }
 
   private async refusal(error: unknown): Promise<KvError> {
@@ -207,7 +270,8 @@ export class DiskStorage implements Storage {
   }
 
   private async closeFiles(): Promise<void> {
-    await this.writing
+    await this.working
+    clearTimeout(this.stepTimer)
     await this.files?.[Symbol.asyncDispose]()
   }
 

@@ -11,6 +11,10 @@ export function reasonOf(error: unknown): { code: string | undefined; text: stri
   return { code: (error as NodeJS.ErrnoException).code, text: error.message }
 }
 
+export function isMissing(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ENOENT'
+}
+
 /** Whether the error says that the disk is full, or that the user's quota is used up. */
 export function diskIsFull(error: unknown): boolean {
   return /no space left|not enough space|quota exceeded/i.test(reasonOf(error).text)

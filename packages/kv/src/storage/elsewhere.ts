@@ -6,10 +6,11 @@ import { join, resolve } from 'node:path'
 import type { CheckedEntries } from './checked-entries.ts'
 import { type Database, openDatabase } from './database.ts'
 import { diskRefuses, reasonOf } from './disk.ts'
-import { confirmedPath } from './files.ts'
+import { namesIn } from './folders.ts'
 import { type Inspection, inspect } from './inspection.ts'
-import { namesIn } from './snapshot.ts'
-import { readConfirmed } from './witness.ts'
+import { lastLoggedBatch } from './logs.ts'
+import { findSnapshot } from './snapshot.ts'
+import { confirmedPath, readConfirmed } from './witness.ts'
 
 /** Directories that may have room when the data directory's disk is full. The first is in memory. */
 const places = ['/dev/shm', tmpdir()]
@@ -20,8 +21,11 @@ const places = ['/dev/shm', tmpdir()]
  */
 export async function readElsewhere(path: string, entries?: CheckedEntries): Promise<Inspection> {
   const names = (await namesIn(path)).filter((name) => name !== 'LOCK')
-  return withLinks(path, names, async (database) =>
-    inspect(database, await readConfirmed(confirmedPath(path)), entries),
+  const confirmed = await readConfirmed(confirmedPath(path))
+  if (confirmed === undefined) throw new Error('the count of its writes is broken')
+  const logged = await lastLoggedBatch((await findSnapshot(path, confirmed)) ?? path)
+  return withLinks(path, names, (database) =>
+    inspect(database, Math.max(confirmed, logged), entries),
   )
 }
 
@@ -67,7 +71,9 @@ async function withLinks<Result>(
  */
 async function openLinks(links: string, names: readonly string[]): Promise<Database> {
   try {
-    return await openDatabase(links)
+    // A new database would reuse the names of the real tables, and write through their links.
+    const createIfMissing = !names.some((name) => name.endsWith('.ldb'))
+    return await openDatabase(links, { createIfMissing })
   } catch (error) {
     const { text } = reasonOf(error)
     const leftover = names.find((name) => name.endsWith('.ldb') && text.includes(name))

@@ -1,18 +1,19 @@
 import { Buffer } from 'node:buffer'
 import type { FileHandle } from 'node:fs/promises'
-import { join } from 'node:path'
 import type { CheckedEntries } from './checked-entries.ts'
-import { spaces, storedKey, storedValue } from './checked-record.ts'
+import { ledgerKey, spaces, storedKey, storedValue } from './checked-record.ts'
+import { closingOnFailure } from './closing-on-failure.ts'
 import { Compactor } from './compactor.ts'
-import { type Database, type Operation, openDatabase, writeDurably } from './database.ts'
-import { type Inspection, inspect, ledgerKey } from './inspection.ts'
+import { type Database, type Operation, writeDurably } from './database.ts'
+import { type Inspection, inspect, inspectLastBatch } from './inspection.ts'
 import { encodeLine, type Ledger } from './ledger.ts'
+import { openSafely } from './opening.ts'
+import { Presence } from './presence.ts'
 import type { StorageBatch } from './storage.ts'
-import { confirm, openWitness, readConfirmed } from './witness.ts'
+import { confirm, confirmedPath, openWitness } from './witness.ts'
 
-export function confirmedPath(path: string): string {
-  return join(path, '..', 'confirmed')
-}
+/** How to reopen a database without reading its records again. */
+export const lastBatchOnly = { check: inspectLastBatch, checksTables: false }
 
 /**
  * A database that is open for writing. It keeps a ledger and a witness, so that the next start can
@@ -21,49 +22,37 @@ export function confirmedPath(path: string): string {
  */
 export class Files implements AsyncDisposable {
   database: Database
-  readonly meta: Map<string, Uint8Array>
-  /**
-   * A description of the damage, worded to fit into a sentence. Undefined if the files are intact.
-   */
-  readonly fault: string | undefined
+  compactor: Compactor
+  presence: Presence
   private readonly ledger: Ledger
-  private compactor: Compactor
   private readonly witness: FileHandle
 
-  private constructor(database: Database, witness: FileHandle, found: Inspection) {
+  private constructor(database: Database, witness: FileHandle, ledger: Ledger) {
     this.database = database
     this.witness = witness
-    this.meta = found.meta
-    this.fault = found.fault
-    this.ledger = found.ledger
-    this.compactor = new Compactor(database, found.ledger)
+    this.ledger = ledger
+    this.compactor = new Compactor(database, ledger)
+    this.presence = new Presence(database)
   }
 
-  /**
-   * Opens the database, and reads and checks all its records. Damage that this check finds is
-   * reported in `fault`.
-   * @throws KvError, or another error if the files are too damaged to open
-   */
-  static async open(path: string, entries?: CheckedEntries): Promise<Files> {
-    const database = await openDatabase(path)
-    let witness: FileHandle | undefined
-    try {
-      const confirmed = await readConfirmed(confirmedPath(path))
-      witness = await openWitness(confirmedPath(path))
-      return new Files(database, witness, await inspect(database, confirmed, entries))
-    } catch (error) {
-      await witness?.close()
-      await database.close()
-      throw error
-    }
+  /** Opens the database with `openSafely`, and reads and checks all its records. */
+  static async open(
+    path: string,
+    { entries, storedSequence }: { entries?: CheckedEntries; storedSequence?: number },
+  ): Promise<{ files: Files; found: Inspection; repairedFault?: string }> {
+    const { database, ...opened } = await openSafely(path, {
+      check: (unchecked, minSequence) => inspect(unchecked, minSequence, entries),
+      storedSequence,
+    })
+    const witness = await closingOnFailure(database, () => openWitness(confirmedPath(path)))
+    const files = new Files(database, witness, opened.found.ledger)
+    // The first check records which files are ours.
+    await files.presence.isInDoubt()
+    return { files, ...opened }
   }
 
   get sequence(): number {
     return this.ledger.line.sequence
-  }
-
-  get entryCount(): number {
-    return this.ledger.line.count - this.meta.size
   }
 
   get liveBytes(): number {
@@ -72,7 +61,7 @@ export class Files implements AsyncDisposable {
 
   /** @param maxBytes the size limit of the store, which decides when the files are compacted */
   async write(batches: readonly StorageBatch[], maxBytes: number): Promise<void> {
-    await this.compactor.beforeWrite()
+    await this.compactor.beforeWrite(maxBytes)
     if (this.compactor.isReopeningDue) await this.reopen()
     const bytesBefore = this.ledger.liveBytes + this.ledger.deadBytes
     const operations: Operation[] = []
@@ -88,7 +77,7 @@ export class Files implements AsyncDisposable {
     operations.push({ type: 'put', key: ledgerKey, value: this.storedLine })
     await writeDurably(this.database, operations)
     const writtenBytes = this.ledger.liveBytes + this.ledger.deadBytes - bytesBefore
-    void this.compactor.afterWrite(writtenBytes, maxBytes)
+    this.compactor.afterWrite(writtenBytes)
   }
 
   private get storedLine(): Buffer {
@@ -102,10 +91,16 @@ export class Files implements AsyncDisposable {
   private async reopen(): Promise<void> {
     const { location } = this.database
     await this.database.close()
-    this.database = await openDatabase(location, { createIfMissing: false, checksTables: false })
+    const { database, found } = await openSafely(location, {
+      ...lastBatchOnly,
+      storedSequence: this.sequence,
+    })
+    this.database = database
+    this.presence = new Presence(database)
+    await this.presence.isInDoubt()
     this.compactor = new Compactor(this.database, this.ledger)
     // The lock was released for a moment, in which another process could have written.
-    if (!(await this.database.get(ledgerKey))?.equals(this.storedLine)) {
+    if (found.sequence !== this.sequence) {
       throw new Error('its content changed while it was being reopened')
     }
   }

@@ -1,13 +1,11 @@
 import { Buffer } from 'node:buffer'
 import { KvError } from '../errors.ts'
 import type { CheckedEntries } from './checked-entries.ts'
-import { recordOf, spaces, storedKey } from './checked-record.ts'
+import { recordOf, spaces } from './checked-record.ts'
 import { type Database, type StoredPair, scan, unusable } from './database.ts'
 import { reasonOf } from './disk.ts'
 import { decodeLine, Ledger } from './ledger.ts'
 import type { StoredEntry } from './storage.ts'
-
-export const ledgerKey = storedKey(spaces.ledger, Buffer.alloc(0))
 
 export interface Inspection {
   readonly ledger: Ledger
@@ -16,32 +14,32 @@ export interface Inspection {
    * A description of the damage, worded to fit into a sentence. Undefined if the files are intact.
    */
   readonly fault: string | undefined
+  /** False if LevelDB reported an error before the last record. */
+  readonly isReadToEnd: boolean
 }
 
 /**
  * Reads all records to detect damage. Each batch stores the count and checksum of all records (the
- * ledger), and the records must match it. A separate file has the number of the last batch, which
- * reveals whether the newest batches were lost.
- * @param confirmed the number in that file, or undefined if the file is damaged
+ * ledger), and the records must match it.
+ * @param minSequence the number of a batch that was stored, which reveals a loss of the newest batches
  * @param entries receives the intact entries
  * @throws KvError if a later version of hearsay has written the files, or if memory runs out
  */
 export async function inspect(
   database: Database,
-  confirmed: number | undefined,
+  minSequence: number,
   entries?: CheckedEntries,
 ): Promise<Inspection> {
   const ledger = new Ledger()
   const meta = new Map<string, Uint8Array>()
   let line = decodeLine(Buffer.alloc(0))
+  entries?.begin(0)
   let broken = 0
   let fault: string | undefined
   try {
     // Read the stored totals (the ledger) first, because the count of records is needed to report
     // the progress.
-    for await (const [[key, value]] of scan(database, spaces.ledger)) {
-      line = decodeLine(recordOf(key, value) ?? Buffer.alloc(0))
-    }
+    line = await readLine(database)
     entries?.begin(typeof line === 'object' ? line.count : 0)
     for await (const pairs of scan(database)) {
       const intact: StoredPair[] = []
@@ -63,14 +61,37 @@ export async function inspect(
     fault = reasonOf(error).text
   }
   if (line === 'newer') throw newerVersion(database.location)
+  const isReadToEnd = fault === undefined
   const agrees = ledger.agreesWith(line ?? { sequence: 0, count: 0, sum: 0 })
   if (broken > 0) fault ??= `${broken} of its records ${broken === 1 ? 'is' : 'are'} broken`
   if (!agrees) fault ??= 'records are missing from it'
-  if (confirmed === undefined) fault ??= 'the count of its writes is broken'
-  else if (ledger.line.sequence < confirmed) {
-    fault ??= `its last ${confirmed - ledger.line.sequence} writes are missing`
+  const { sequence } = ledger.line
+  if (sequence < minSequence) fault ??= lostWrites(minSequence - sequence)
+  return { ledger, meta, fault, isReadToEnd }
+}
+
+/** Checks only that the database has the batch with this number, and returns its last number. */
+export async function inspectLastBatch(
+  database: Database,
+  minSequence: number,
+): Promise<{ sequence: number; fault: string | undefined }> {
+  const line = await readLine(database)
+  if (line === 'newer') throw newerVersion(database.location)
+  const sequence = line?.sequence ?? 0
+  return {
+    sequence,
+    fault: sequence < minSequence ? lostWrites(minSequence - sequence) : undefined,
   }
-  return { ledger, meta, fault }
+}
+
+async function readLine(database: Database): Promise<ReturnType<typeof decodeLine>> {
+  let record: Buffer | undefined
+  for await (const [[key, value]] of scan(database, spaces.ledger)) record = recordOf(key, value)
+  return record && decodeLine(record)
+}
+
+export function lostWrites(count: number): string {
+  return `its last ${count} writes are missing`
 }
 
 export async function* entriesOf(database: Database): AsyncGenerator<readonly StoredEntry[]> {

@@ -8,7 +8,10 @@ const SUM_MODULUS = 2 ** 40
 const RECORD_OVERHEAD_BYTES = 12
 /** The size of the ledger's own record in a table. Each batch replaces that record. */
 const LINE_BYTES = 24 + RECORD_OVERHEAD_BYTES
-const SAMPLES_PER_RANGE = 16
+export const ENCODED_LINE_BYTES = 19
+/** `sampleKeys` has about one key for this many bytes of records. */
+const SAMPLE_BYTES = 1_048_576
+const MAX_DEAD_SAMPLES = 1_024
 
 /**
  * The totals that are stored with every batch: its sequence number, the number of records, and the
@@ -36,6 +39,8 @@ export class Ledger {
   private sum = 0
   private count = 0
   private readonly checksums = new Checksums()
+  /** A ring with a sample of the keys whose records were most recently overwritten or deleted. */
+  private readonly deadKeys = new Map<number, Buffer>()
 
   get line(): LedgerLine {
     return { sequence: this.sequence, count: this.count, sum: this.sum }
@@ -51,12 +56,10 @@ export class Ledger {
     return this.checksums.get(key) === checksumOf(value)
   }
 
-  /** Returns sorted keys that divide the records into about this many ranges of similar sizes. */
-  splitKeys(ranges: number): Buffer[] {
-    if (ranges <= 1) return []
-    const sample = this.checksums.sample(ranges * SAMPLES_PER_RANGE).sort((a, b) => a.compare(b))
-    const step = Math.ceil(sample.length / ranges)
-    return sample.filter((_, index) => index > 0 && index % step === 0)
+  /** Returns sorted keys that are spread over the bytes of the current and the dead records. */
+  sampleKeys(): Buffer[] {
+    const liveKeys = this.checksums.sample(Math.ceil(this.liveBytes / SAMPLE_BYTES))
+    return [...liveKeys, ...this.deadKeys.values()].sort((one, other) => one.compare(other))
   }
 
   set(key: Buffer, value: Buffer): void {
@@ -78,7 +81,12 @@ export class Ledger {
     const before = this.checksums.take(key)
     if (before === undefined) return false
     this.count--
+    const sample = Math.floor(this.deadBytes / SAMPLE_BYTES)
     this.deadBytes += liveBytes - this.liveBytes
+    if (this.deadBytes >= (sample + 1) * SAMPLE_BYTES) {
+      // The key is copied, because it would keep a whole pool of buffers in memory.
+      this.deadKeys.set(sample % MAX_DEAD_SAMPLES, Buffer.alloc(key.length, key))
+    }
     this.add(-before)
     return true
   }
@@ -112,7 +120,7 @@ export class Ledger {
  * Encodes the ledger's totals as `version u8 | sequence u48 | count u48 | sum u48`, little endian.
  */
 export function encodeLine({ sequence, count, sum }: LedgerLine): Buffer {
-  const bytes = Buffer.alloc(19)
+  const bytes = Buffer.alloc(ENCODED_LINE_BYTES)
   bytes[0] = VERSION
   bytes.writeUIntLE(sequence, 1, 6)
   bytes.writeUIntLE(count, 7, 6)
@@ -127,7 +135,7 @@ export function encodeLine({ sequence, count, sum }: LedgerLine): Buffer {
 export function decodeLine(bytes: Buffer): LedgerLine | 'newer' | undefined {
   const version = bytes[0] ?? 0
   if (version > VERSION) return 'newer'
-  if (version !== VERSION || bytes.length !== 19) return undefined
+  if (version !== VERSION || bytes.length !== ENCODED_LINE_BYTES) return undefined
   return {
     sequence: bytes.readUIntLE(1, 6),
     count: bytes.readUIntLE(7, 6),

@@ -55,6 +55,15 @@ export interface Storage extends AsyncDisposable {
   close(): Promise<void>
 }
 
+/** Lets the agent find out that the files of its storage are gone, even while nobody writes. */
+export interface WatchedFiles {
+  /**
+   * Resolves to true if the files have lost stored records since they were opened. Writes are then
+   * refused until the files are back. It never rejects.
+   */
+  hasLostFiles(): Promise<boolean>
+}
+
 export interface StoredEntry {
   /** The key in UTF-8, at most 512 bytes. Only the Go example's store has an empty key. */
   readonly key: Uint8Array

@@ -1,6 +1,7 @@
 import { stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { namesIn } from './snapshot.ts'
+import { isMissing } from './disk.ts'
+import { namesIn } from './folders.ts'
 
 export const MIB = 1_048_576
 /** The size at which LevelDB turns its log of recent writes into a table. */
@@ -15,15 +16,21 @@ export interface Usage {
    * deleted ones.
    */
   readonly recordBytes: number
+  /** The size of the tables alone. */
+  readonly tableBytes: number
   /** The files `MANIFEST` and `LOG`, to which LevelDB appends a report of every compaction. */
   readonly reportBytes: number
 }
 
 export async function usageOf(path: string): Promise<Usage> {
-  const usage = { recordBytes: 0, reportBytes: 0 }
+  const usage = { recordBytes: 0, tableBytes: 0, reportBytes: 0 }
   const add = async (name: string): Promise<void> => {
     // A compaction may have deleted the file since the directory was listed.
-    const { size } = await stat(join(path, name)).catch(() => ({ size: 0 }))
+    const { size } = await stat(join(path, name)).catch((error: unknown) => {
+      if (isMissing(error)) return { size: 0 }
+      throw error
+    })
+    if (name.endsWith('.ldb')) usage.tableBytes += size
     if (name.endsWith('.ldb') || name.endsWith('.log')) usage.recordBytes += size
     if (name === 'LOG' || name.startsWith('MANIFEST')) usage.reportBytes += size
   }
@@ -47,4 +54,15 @@ export function roomToCompact(liveBytes: number): number {
  */
 export function roomToContinue(liveBytes: number): number {
   return 3 * LOG_BYTES + liveBytes / 4 + roomToCompact(liveBytes)
+}
+
+/** The free space that a repair needs at most, for a second copy of the records and for its log. */
+export async function roomToRepair(path: string): Promise<number> {
+  const { recordBytes } = await usageOf(path)
+  return recordBytes + roomToCompact(recordBytes)
+}
+
+/** Compares the needed and the free space, in words that follow "It needs". */
+export function roomText(neededBytes: number, free: number): string {
+  return `${Math.ceil(neededBytes / MIB)} MiB of free space, and has ${Math.floor(free / MIB)} MiB`
 }

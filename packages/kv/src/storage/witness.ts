@@ -1,5 +1,11 @@
 import { type FileHandle, open, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { isMissing } from './disk.ts'
+
+export function confirmedPath(databasePath: string): string {
+  return join(databasePath, '..', 'confirmed')
+}
 
 /**
  * Opens the witness, a file beside the database that holds the number of the last stored batch. If
@@ -34,10 +40,6 @@ export async function readConfirmed(path: string): Promise<number | undefined> {
   if (text === '') return 0
   const sequence = Number(text.slice(0, 16))
   return Number.isSafeInteger(sequence) && format(sequence) === text ? sequence : undefined
-}
-
-function isMissing(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'ENOENT'
 }
 
 function format(sequence: number): string {

@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, describe, expect, test, vi } from 'vitest'
+import { Backlog } from '../../src/storage/backlog.ts'
 import { Compactor } from '../../src/storage/compactor.ts'
 import { Ledger } from '../../src/storage/ledger.ts'
 import { openStorage, openStorageWithProgress } from '../../src/storage/open-storage.ts'
@@ -36,7 +37,10 @@ async function openSettling(directory, { freeMiB = 100, maxBytes = undefined } =
   return {
     async write(entries) {
       await storage.write(batchOf(entries))
-      await afterWrite.mock.results.at(-1).value
+      // This call waits for the step in progress.
+      const isSettled = () =>
+        storage.hasLostFiles().then(() => !afterWrite.mock.contexts.at(-1).hasWork)
+      await vi.waitUntil(isSettled, { timeout: 30_000, interval: 5 })
     },
     [Symbol.asyncDispose]: () => storage.close(),
   }
@@ -110,7 +114,8 @@ describe('The database files on disk', () => {
     truncateSync(join(directory, 'entries', 'stray.ldb'), 100 * MIB)
     // The files are measured after the second and the fourth of these writes.
     for (let count = 0; count < 5; count++) await storage.write({ 'events/1000': 'w'.repeat(MIB) })
-    const compactions = compactRange.mock.calls.filter(([, end]) => end[0] === 255)
+    // Each compaction begins with an empty range, which flushes the log.
+    const compactions = compactRange.mock.calls.filter(([, end]) => end[0] === 0)
     expect(compactions).toHaveLength(1)
   })
 
@@ -142,46 +147,63 @@ test.for([
     const location = temporaryDirectory()
     await promises.writeFile(join(location, '1.ldb'), '')
     truncateSync(join(location, '1.ldb'), filesMiB * MIB)
-    const database = { location, compactRange: vi.fn() }
-    const ledger = { liveBytes: 230 * MIB, deadBytes: 1_000 * MIB, splitKeys: () => [] }
-    await new Compactor(database, ledger).afterWrite(MIB, 256 * MIB)
+    const database = { location, compactRange: vi.fn(), approximateSize: () => filesMiB * MIB }
+    const ledger = { liveBytes: 230 * MIB, deadBytes: 1_000 * MIB, sampleKeys: () => [] }
+    await new Compactor(database, ledger).step(256 * MIB)
     expect(database.compactRange.mock.calls.length > 0).toBe(outcome === 'compacts')
   },
 )
 
-test('A client that writes faster than a compaction can proceed has to wait until the compaction ends', async () => {
-  const [started, ended] = [signal(), signal()]
-  vi.spyOn(ClassicLevel.prototype, 'compactRange').mockImplementation(() => {
-    started.resolve()
-    return ended.promise
-  })
-  const beforeWrite = vi.spyOn(Compactor.prototype, 'beforeWrite')
-  await using storage = await openStorageWithProgress(temporaryDirectory(), undefined, 6 * MIB)
-  for (const batch of [values, deletions]) await storage.write(batchOf(batch))
-  await started.promise
-  // This write is accepted during the compaction, and uses up what may be added meanwhile.
-  await storage.write(batchOf(values))
-  const waiting = storage.write(batchOf({ c: '1' }))
-  await vi.waitUntil(() => beforeWrite.mock.calls.length === 4, 5_000)
-  await new Promise(setImmediate)
-  const wasAdmitted = beforeWrite.mock.settledResults.map(({ type }) => type === 'fulfilled')
-  ended.resolve()
-  await waiting
-  expect(wasAdmitted).toEqual([true, true, true, false])
+test('A storage never writes while it compacts a range, and writes between two ranges', {
+  timeout: 120_000,
+}, async () => {
+  const calls = []
+  let [inFlight, maxInFlight] = [0, 0]
+  await using storage = await openStorage(temporaryDirectory())
+  for (const name of ['batch', 'compactRange']) {
+    const real = ClassicLevel.prototype[name]
+    vi.spyOn(ClassicLevel.prototype, name).mockImplementation(function (...given) {
+      calls.push(name === 'batch' ? 'write' : given[1][0] === 0 ? 'begin' : 'range')
+      maxInFlight = Math.max(maxInFlight, ++inFlight)
+      return real.apply(this, given).finally(() => inFlight--)
+    })
+  }
+  const interleaved = /range (write )+range/
+  for (const batch of orderedKeys(300, 20)) {
+    if (!interleaved.test(calls.join(' '))) await storage.write(batchOf(batch))
+  }
+  expect(maxInFlight).toBe(1)
+  expect(calls.join(' ')).toMatch(interleaved)
 })
 
-function signal() {
-  const made = {}
-  made.promise = new Promise((resolve) => {
-    made.resolve = resolve
-  })
-  return made
-}
+test('The files stay within the documented size although all writes are waiting at once', {
+  timeout: 120_000,
+}, async () => {
+  const directory = temporaryDirectory()
+  await using storage = await openStorageWithProgress(directory, undefined, 20 * MIB)
+  const sizes = await Promise.all(
+    Array.from(orderedKeys(110, 18), (batch) =>
+      storage.write(batchOf(batch)).then(() => bytesIn(directory)),
+    ),
+  )
+  expect(Math.max(...sizes) / MIB).toBeLessThan(20 + 64)
+})
 
-test('Ledger.splitKeys divides the keys into ranges that hold about the same number of bytes', () => {
+test.for([
+  [4, 0],
+  [5, 8],
+  [7, 32],
+  [11, 128],
+])(
+  'With %i tables that LevelDB has not merged, a MiB of writes is delayed by %i ms',
+  ([tables, delayMs]) => {
+    expect(new Backlog({ getProperty: () => `${tables}` }).delayMsAfter(MIB, false)).toBe(delayMs)
+  },
+)
+
+test('Ledger.sampleKeys covers the keys of deleted records as well as current ones', () => {
   const ledger = new Ledger()
-  for (let n = 0; n < 5_000; n++) ledger.setNew(Buffer.from(`a${n}`), Buffer.alloc(4))
-  for (const key of ['b', 'c', 'd']) ledger.setNew(Buffer.from(key), Buffer.alloc(MIB))
-  // The sample depends on a random seed, but the middle is far from both ends of this record.
-  expect(ledger.splitKeys(2).map((key) => key.toString())).toEqual(['c'])
+  for (const key of 'abcd') ledger.setNew(Buffer.from(key), Buffer.alloc(MIB))
+  for (const key of 'ab') ledger.delete(Buffer.from(key))
+  expect([...new Set(ledger.sampleKeys().map(String))]).toEqual([...'abcd'])
 })

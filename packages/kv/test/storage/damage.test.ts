@@ -15,6 +15,7 @@ import fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { copyFolder } from '../../../../test/support/copy-folder.ts'
 import { openGoExampleStore } from '../../src/go-example/go-example-store.ts'
+import { flushLog, openDatabase } from '../../src/storage/database.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { KvWarning } from '../../src/store.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
@@ -195,6 +196,22 @@ describe('Opening a damaged storage', () => {
     expect((await openTwice(directory)).damage.kept).toBe(many.length)
   })
 
+  test('keeps the newest table if the manifest has lost the record that lists it', {
+    tags: 'slow',
+  }, async () => {
+    const directory = copyOfOriginal()
+    const storage = await openStorage(directory)
+    const entries = join(directory, 'entries')
+    const manifest = join(entries, readFileSync(join(entries, 'CURRENT'), 'latin1').trim())
+    const { size } = statSync(manifest)
+    await storage.write(batchOf({ inTable: valueFor('inTable') }))
+    await flushLog(storage.files.database)
+    await storage.write(batchOf({ inLog: valueFor('inLog') }))
+    await storage.close()
+    truncateSync(manifest, size)
+    expect((await openTwice(directory)).damage.kept).toBe(keys.length + 2)
+  })
+
   test('does not repair the files while another storage has them open', {
     tags: 'slow',
   }, async () => {
@@ -286,9 +303,7 @@ describe('Opening a damaged storage', () => {
 
   test('refuses files that a later version wrote, and leaves them unchanged', async () => {
     const directory = copyOfOriginal()
-    const { openDatabase } = await import('../../src/storage/database.ts')
-    const { ledgerKey } = await import('../../src/storage/inspection.ts')
-    const { storedValue } = await import('../../src/storage/checked-record.ts')
+    const { ledgerKey, storedValue } = await import('../../src/storage/checked-record.ts')
     const database = await openDatabase(join(directory, 'entries'))
     await database.put(ledgerKey, storedValue(ledgerKey, Buffer.from([2, 1, 1])))
     await database.close()

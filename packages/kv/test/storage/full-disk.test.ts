@@ -31,6 +31,7 @@ describe('A storage on a full or read-only disk', { timeout: 60_000 }, () => {
     ],
     ['frees the space of obsolete values after a restart', 'dead values at the start'],
     ['says how much free space it needs, and works with that much', 'needed room'],
+    ['says how much free space a repair needs, and loses no key until then', 'room for a repair'],
     ['can be read although a failed compaction has left tables behind', 'leftover tables'],
     ['opens for the first time although no file can be written', 'at the very first start'],
     ['opens read-only, and accepts writes once the disk is writable', 'read-only'],

@@ -1,5 +1,5 @@
 // Windows may refuse to delete any name of a file that is open, also a hard link in another folder.
-import { existsSync, promises, readdirSync } from 'node:fs'
+import { promises, readdirSync, statSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { ClassicLevel } from 'classic-level'
 import { beforeEach, expect, test, vi } from 'vitest'
@@ -13,7 +13,9 @@ beforeEach(() => {
   const { rm } = promises
   const opened = vi.spyOn(ClassicLevel.prototype, 'open')
   vi.spyOn(promises, 'rm').mockImplementation(async (path, options) => {
-    const hasTable = existsSync(path) && readdirSync(path).some((name) => name.endsWith('.ldb'))
+    const hasTable =
+      statSync(path, { throwIfNoEntry: false })?.isDirectory() &&
+      readdirSync(path).some((name) => name.endsWith('.ldb'))
     if (hasTable && opened.mock.contexts.some(({ status }) => status === 'open')) {
       throw Object.assign(new Error('EBUSY: resource busy or locked'), { code: 'EBUSY' })
     }

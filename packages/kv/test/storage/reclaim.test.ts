@@ -13,7 +13,7 @@ import { batchOf, contents, temporaryDirectory } from './contents.ts'
 
 beforeEach(() => {
   needs('symbolic links')
-  vi.spyOn(Compactor.prototype, 'afterWrite').mockResolvedValue()
+  vi.spyOn(Compactor.prototype, 'hasWork', 'get').mockReturnValue(false)
 })
 afterEach(() => vi.restoreAllMocks())
 

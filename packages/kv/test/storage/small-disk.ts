@@ -74,7 +74,7 @@ async function keysAfterRestart(storage: Storage): Promise<string[]> {
 
 /** Stores the key `kept`, and 12 MB of values that are deleted but not compacted. */
 async function storeDeadValues(): Promise<Storage> {
-  Compactor.prototype.afterWrite = () => Promise.resolve()
+  Object.defineProperty(Compactor.prototype, 'hasWork', { value: false })
   const storage = await openStorage(data)
   const dead = ['dead-1', 'dead-2', 'dead-3', 'dead-4', 'dead-5', 'dead-6']
   for (const key of dead) await write(storage, key, 2_000_000)
@@ -170,6 +170,27 @@ const scenarios: Record<string, () => Promise<void>> = {
     truncateSync(filler, statSync(filler).size - neededMiB * 1_048_576)
     for (let count = 0; count < 30; count++) await write(storage, 'b', 1_000_000)
     assert.deepEqual(await keysAfterRestart(storage), ['a', 'b'])
+  },
+
+  async 'room for a repair'() {
+    const before = await openStorage(data)
+    const keys = [...'abcdefgh']
+    for (const key of keys) await write(before, key, 1_000_000)
+    await before.close()
+    await (await openStorage(data)).close()
+    rmSync(join(data, 'entries', 'CURRENT'))
+    const leaveFree = (mebibytes: number): void => {
+      fill()
+      truncateSync(filler, statSync(filler).size - mebibytes * 1_048_576)
+    }
+    let refusal = ''
+    for (const freeMiB of [0, 2, 7]) {
+      leaveFree(freeMiB)
+      refusal = await openStorage(data).then(() => 'opened', String)
+      assert.match(refusal, /The repair needs \d+ MiB of free space/)
+    }
+    leaveFree(Number(/needs (\d+)/.exec(refusal)?.[1]))
+    assert.deepEqual(await keysAfterRestart(await openStorage(data)), keys)
   },
 
   async 'leftover tables'() {

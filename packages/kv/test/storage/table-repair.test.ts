@@ -12,7 +12,7 @@ test('A small table file with a damaged index is repaired even if its last key i
   const key = storedKey(spaces.entry, Buffer.alloc(512, 'k'))
   const value = storedValue(key, Buffer.from('value'))
   {
-    await using database = await openDatabase(path)
+    await using database = await openDatabase(path, { createIfMissing: true })
     await database.put(key, value)
     await database.compactRange(key, key)
   }
