@@ -4,7 +4,7 @@ import type { ClassicLevel } from 'classic-level'
 import { KvError } from '../errors.ts'
 import { reasonOf } from './disk.ts'
 import { linkAll, namesIn, removeAll } from './folders.ts'
-import { isManifestOutdated } from './logs.ts'
+import { isManifestOutdated } from './manifest.ts'
 import { scratchDirectory } from './snapshot.ts'
 import { damagedTables } from './tables.ts'
 
@@ -192,7 +192,7 @@ export async function* scan(database: Database, space?: number): AsyncGenerator<
  * Imports LevelDB. The package is optional, and only programs that keep a store on disk install it.
  * @throws KvError ERR_KV_STORAGE
  */
-export async function loadLevel(): Promise<typeof ClassicLevel> {
+async function loadLevel(): Promise<typeof ClassicLevel> {
   try {
     const module = await import('classic-level')
     return module.ClassicLevel

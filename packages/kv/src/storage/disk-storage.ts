@@ -14,7 +14,7 @@ import {
   type StoredEntry,
   type WatchedFiles,
 } from './storage.ts'
-import { freeBytes, LOG_BYTES, roomText, roomToContinue, usageOf } from './usage.ts'
+import { freeBytes, LOG_BYTES, MIB, roomText, roomToContinue, usageOf } from './usage.ts'
 
 /**
  * Waiting batches are grouped into one synced write until the group reaches this size. The limit
@@ -24,6 +24,8 @@ const GROUP_BYTES = 1_048_576
 const GROUP_RECORDS = 2_000
 /** A write first checks that the files are still there, unless the last check is this recent. */
 const PRESENCE_MS = 1_000
+/** The check looks at every table, so a store above this size checks less often in proportion. */
+const PRESENCE_BYTES = 256 * MIB
 const STEP_INTERVAL_MS = 20
 
 interface WaitingWrite {
@@ -134,8 +136,7 @@ export class DiskStorage implements Storage, WatchedFiles {
     // Wait for a microtask, so that the caller's other synchronous writes join the first group.
     await Promise.resolve()
     while (this.waiting.length > 0 || this.presenceWaiters.length > 0 || this.isStepDue) {
-      const isCheckOld = Math.abs(Date.now() - this.presenceCheckedAt) >= PRESENCE_MS
-      if (isCheckOld || this.presenceWaiters.length > 0) await this.checkPresence()
+      if (this.isPresenceOld || this.presenceWaiters.length > 0) await this.checkPresence()
       // All batches that have waited for one step of a compaction go before the next step.
       for (let due = this.waiting.length; due > 0 && this.waiting.length > 0; ) {
         const group = this.takeGroup()
@@ -145,6 +146,11 @@ export class DiskStorage implements Storage, WatchedFiles {
       if (this.isStepDue) await this.stepCompaction()
     }
     this.working = undefined
+  }
+
+  private get isPresenceOld(): boolean {
+    const intervalMs = PRESENCE_MS * Math.max(1, (this.files?.liveBytes ?? 0) / PRESENCE_BYTES)
+    return Math.abs(Date.now() - this.presenceCheckedAt) >= intervalMs
   }
 
   private get isStepDue(): boolean {

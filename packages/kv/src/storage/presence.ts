@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Database, flushLog, tableBytes } from './database.ts'
 import { namesIn } from './folders.ts'
-import { manifestName } from './logs.ts'
+import { manifestName } from './manifest.ts'
 import { usageOf } from './usage.ts'
 
 /**

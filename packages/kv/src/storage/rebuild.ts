@@ -77,6 +77,8 @@ export async function locate(path: string): Promise<string> {
 export async function finishRebuild(path: string): Promise<void> {
   const location = await locate(path)
   if (location === path) return
+  // If the old files were all gone, an empty directory still makes the start report the loss.
+  makeDirectory(unreportedPath(path))
   await removeAll(path)
   await rename(location, path)
   await syncDirectory(dirname(path))

@@ -1,11 +1,11 @@
-import { join } from 'node:path'
 import { KvError } from '../errors.ts'
 import { CheckedEntries } from './checked-entries.ts'
-import { loadLevel, openDatabase } from './database.ts'
+import { openDatabase } from './database.ts'
 import { diskRefuses } from './disk.ts'
-import { linkAll, linkOrCopy, namesIn, removeAll } from './folders.ts'
+import { linkAll, removeAll } from './folders.ts'
 import { type Inspection, inspect } from './inspection.ts'
 import { encodeLine } from './ledger.ts'
+import { replaceManifest } from './manifest.ts'
 import { repairTables } from './table-repair.ts'
 
 /** Enough readings for two in a row to agree, although any one of them meets a failing disk. */
@@ -55,19 +55,13 @@ async function readAsItIs(
   }
 }
 
-/** Uses LevelDB's own repair, which lists the readable tables in a new manifest. */
 async function readRepaired(
   path: string,
   links: string,
   entries: CheckedEntries,
 ): Promise<Inspection> {
   await linkReadable(path, links)
-  // LevelDB's repair drops a log if the disk has no room to turn it into a table. An opening fails
-  // in that case, so the logs are left to the opening.
-  const logs = (await namesIn(links)).filter((name) => name.endsWith('.log'))
-  for (const name of logs) await removeAll(join(links, name))
-  await (await loadLevel()).repair(links)
-  for (const name of logs) await linkOrCopy(join(path, name), join(links, name))
+  await replaceManifest(links)
   return read(links, entries)
 }
 

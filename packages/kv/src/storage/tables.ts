@@ -69,9 +69,8 @@ function dataBlocks(table: Buffer): Block[] | undefined {
   }
   const [metaIndex, index] = [readPlace(), readPlace()]
   if (!isIntact(table, metaIndex) || !isIntact(table, index)) return undefined
-  // We cannot decode a compressed index, so the table's data blocks go unchecked. Only LevelDB's
-  // repair writes compressed tables. They are unlikely to be damaged, because we read them only
-  // once, right after the repair.
+  // We cannot decode a compressed index, so the table's data blocks go unchecked. The store itself
+  // writes no compressed tables.
   if (table[index[1] - 1] !== 0) return []
   // The entries are followed by offsets of four bytes each, and by the number of these offsets.
   const countAt = index[1] - 5

@@ -169,8 +169,13 @@ test('A storage never writes while it compacts a range, and writes between two r
     })
   }
   const interleaved = /range (write )+range/
-  for (const batch of orderedKeys(300, 20)) {
-    if (!interleaved.test(calls.join(' '))) await storage.write(batchOf(batch))
+  const keys = Array.from({ length: 30 }, (_, number) => `key-${number}`)
+  for (const key of keys) await storage.write(batchOf({ [key]: 'v'.repeat(MIB) }))
+  // Without a large value, the batch would take another way into LevelDB.
+  const other = { other: 'v'.repeat(40_000) }
+  await storage.write(batchOf({ ...Object.fromEntries(keys.map((key) => [key])), ...other }))
+  for (let count = 0; count < 20_000 && !interleaved.test(calls.join(' ')); count++) {
+    await storage.write(batchOf({ other: 'v'.repeat(3_000) }))
   }
   expect(maxInFlight).toBe(1)
   expect(calls.join(' ')).toMatch(interleaved)

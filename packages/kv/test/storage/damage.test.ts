@@ -184,7 +184,7 @@ describe('Opening a damaged storage', () => {
     expect([damage.kept, found]).toEqual([0, {}])
   })
 
-  test('keeps all entries of a long log when the manifest is lost, even though LevelDB compresses them during the repair', {
+  test('keeps all entries of a long log when the manifest is lost', {
     tags: 'slow',
   }, async () => {
     const directory = temporaryDirectory()
@@ -210,6 +210,16 @@ describe('Opening a damaged storage', () => {
     await storage.close()
     truncateSync(manifest, size)
     expect((await openTwice(directory)).damage.kept).toBe(keys.length + 2)
+  })
+
+  test('keeps the log if the manifest is lost and a table has no readable record', {
+    tags: 'slow',
+  }, async () => {
+    const directory = copyOfOriginal()
+    const table = join(directory, files().table)
+    writeFileSync(table, readFileSync(table).fill(0, 0, statSync(table).size - 48))
+    remove(join(directory, 'entries', 'CURRENT'))
+    expect((await openTwice(directory)).damage.kept).toBe(50)
   })
 
   test('does not repair the files while another storage has them open', {

@@ -39,8 +39,7 @@ export class VirtualLevel {
     return process.operate(`repair ${location}`, () => {
       process.disk.checkWritable(location)
       const folder = process.disk.folder(location)
-      const isReadable = (name: string): boolean => !fileIn(folder, name).isUnreadable
-      setManifest(folder, { tables: namesIn(folder, '.table').filter(isReadable), log: '' })
+      setManifest(folder, repairedManifest(folder))
     })
   }
 
@@ -96,7 +95,8 @@ export class VirtualLevel {
   }
 
   /** 0.7 tries to read the table files itself, and then asks the iterator. */
-  getProperty(): never {
+  getProperty(name: string): string {
+    if (name.startsWith('leveldb.num-files-at-level')) return '0'
     throw new Error('The model has no table files.')
   }
 
@@ -156,7 +156,13 @@ function manifestOf(folder: Folder): Manifest {
   if (!folder.has('CURRENT')) return { tables: [], log: '' }
   const { text, isUnreadable } = fileIn(folder, 'CURRENT')
   if (isUnreadable) throw corruption('CURRENT file does not end with newline')
-  return JSON.parse(text) as Manifest
+  // The storage's repair writes a manifest in the real format, which lists all readable tables.
+  return text.startsWith('MANIFEST-') ? repairedManifest(folder) : (JSON.parse(text) as Manifest)
+}
+
+function repairedManifest(folder: Folder): Manifest {
+  const isReadable = (name: string): boolean => !fileIn(folder, name).isUnreadable
+  return { tables: namesIn(folder, '.table').filter(isReadable), log: '' }
 }
 
 function setManifest(folder: Folder, manifest: Manifest): void {
