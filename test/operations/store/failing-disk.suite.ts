@@ -1,0 +1,42 @@
+// Makes each file operation of an opening or a repair fail in turn, or kills the process there. CI
+// tries every operation only where one error hits an ordinary start, and `--all` does so everywhere.
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { installDebian, run, temporaryFolder } from '../../support/index.ts'
+import { IS_ALL } from '../../support/variants.ts'
+import { mountVolume } from '../old-age/volume.ts'
+
+const fixture = (name: string): string => join(import.meta.dirname, 'fixtures', name)
+const situations = [
+  'a first start',
+  'a restart',
+  'a start after a power failure',
+  'a reopening',
+  'a flipped bit in a table',
+  'a flipped bit in the log',
+  'a missing CURRENT',
+]
+/** An `error` fails one operation. An `outage` fails all later ones too, and `full` all later writes. */
+const faults = ['error', 'outage', 'full', 'kill']
+const all = situations.flatMap((situation) => faults.map((fault) => [situation, fault, 1]))
+const quick = [
+  ['a start after a power failure', 'error', 1],
+  ['a reopening', 'outage', 7],
+  ['a flipped bit in a table', 'full', 13],
+  ['a missing CURRENT', 'kill', 29],
+]
+
+it.each(IS_ALL ? all : quick)(
+  'a storage keeps every readable key through %s, wherever the fault "%s" strikes',
+  async (...given) => {
+    const library = join(temporaryFolder(), 'failing-disk.so')
+    const gcc = await installDebian('gcc')
+    await run([gcc, '-shared', '-fPIC', '-o', library, fixture('failing-disk.c'), '-ldl'])
+    const command = [process.execPath, fixture('sweep.mjs'), mountVolume(64), ...given.map(String)]
+    const env = { LD_PRELOAD: library, UV_USE_IO_URING: '0' }
+    const result = JSON.parse(await run(command, { env }))
+    expect(result.problems).toEqual([])
+    expect(result.faults).toBeGreaterThan(5)
+  },
+  600_000,
+)
