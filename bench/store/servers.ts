@@ -1,4 +1,4 @@
-// The stores that are compared, each as three processes on loopback.
+// The stores that are compared, each by default as three processes on loopback.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -28,8 +28,8 @@ const START_MS = 60_000
 export const at = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url))
 
 /** @param folder for data directories; without it, the agents keep their keys in memory */
-export async function startHearsay(folder?: string): Promise<Store> {
-  const agents = await startAgents(MEMBERS, (number) =>
+export async function startHearsay(folder?: string, count = MEMBERS): Promise<Store> {
+  const agents = await startAgents(count, (number) =>
     folder === undefined ? [] : ['--data-dir', join(folder, `hearsay-${number}`)],
   )
   return {
@@ -59,10 +59,10 @@ export async function startGoExample(): Promise<Store> {
   return { name: 'The Go example', write: calls.add, read: calls.get, ...serverOf(children, ports) }
 }
 
-export async function startEtcd(folder: string): Promise<Store> {
+export async function startEtcd(folder: string, count = MEMBERS): Promise<Store> {
   const url = (port: number): string => `http://127.0.0.1:${port}`
   const members: { name: string; port: number; peer: string }[] = []
-  for (let number = 1; number <= MEMBERS; number++) {
+  for (let number = 1; number <= count; number++) {
     members.push({ name: `etcd-${number}`, port: await freePort(), peer: url(await freePort()) })
   }
   const children = members.map(({ name, port, peer }) =>

@@ -8,11 +8,13 @@ import { at, type Store } from './servers.ts'
 process.setMaxListeners(0)
 process.once('SIGINT', () => process.exit(130))
 
-export async function installPrograms(): Promise<void> {
-  const installed = await install('wrk', 'etcd', 'etcdctl')
+export async function installPrograms(programs = ['wrk', 'etcd', 'etcdctl']): Promise<void> {
+  const installed = await install(...programs)
   if (installed !== undefined) console.log(installed)
-  const lacking = missing('wrk') || missing('etcd') || missing('etcdctl')
-  if (lacking !== false) throw new Error(lacking)
+  for (const program of programs) {
+    const lacking = missing(program)
+    if (lacking !== false) throw new Error(lacking)
+  }
 }
 
 /** Not in the temporary folder, which may be in memory, where a sync costs nothing. */
