@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
-import { PassThrough } from 'node:stream'
+import { PassThrough, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { SocketPipe } from '../../src/links/sockets/socket-pipe.ts'
 
 /** A pipe whose socket has just read so many thousand numbered frames. */
@@ -52,5 +52,38 @@ describe('a flood of small frames', () => {
     expect(await flood.closed).toBe(expected)
     await nextTurn()
     expect(flood.count()).toBe(expected)
+  })
+})
+
+describe('an encrypted pipe whose records are limited', () => {
+  afterEach(() => vi.restoreAllMocks())
+
+  async function writeSizes(recordBytes, turnMs) {
+    let active = 0
+    vi.spyOn(performance, 'eventLoopUtilization').mockImplementation(() => ({ active }))
+    const sizes = []
+    const write = (bytes, _encoding, done) => {
+      sizes.push(bytes.length)
+      active += turnMs
+      setImmediate(done)
+    }
+    const pipe = new SocketPipe(new Writable({ write }), '', 'name')
+    pipe.limitRecords(2_000)
+    pipe.limitRecords(recordBytes)
+    for (let count = 0; count < 6; count++) pipe.write(Buffer.alloc(1_000))
+    while (pipe.waitingBytes > 0) await nextTurn()
+    return sizes
+  }
+
+  it('writes one record at a time', async () => {
+    expect(await writeSizes(2_000, 0)).toEqual([2_000, 2_000, 2_000])
+  })
+
+  it('writes the rest at once if turns of the event loop are long', async () => {
+    expect(await writeSizes(2_000, 50)).toEqual([2_000, 4_000])
+  })
+
+  it('writes everything at once when the limit has been raised', async () => {
+    expect(await writeSizes(65_536, 0)).toEqual([6_000])
   })
 })

@@ -1,0 +1,62 @@
+// @module-tag slow
+import { describe, expect, it } from 'vitest'
+import { defaultKvSettings } from '../../src/settings.ts'
+import { World } from '../world.ts'
+
+describe('six replicas that have been idle for a while', () => {
+  function idle() {
+    const world = new World(1, defaultKvSettings)
+    const nodes = world.cluster(6)
+    nodes[0].write('old', Uint8Array.of(1))
+    world.run(60_000)
+    return { world, nodes }
+  }
+
+  it('each ask one peer every 15 s', () => {
+    const { world } = idle()
+    const carry = world.carry.bind(world)
+    let messages = 0
+    world.carry = (...given) => {
+      messages++
+      carry(...given)
+    }
+    world.run(60_000)
+    expect(messages).toBeCloseTo(6 * 4 * 2, -1)
+  })
+
+  it.each([2_000, 41_000, 46_000, 51_000])(
+    'repair a write within 6 s of an outage of %i ms',
+    (ms) => {
+      const { world, nodes } = idle()
+      world.partition((index) => Number(index === 5))
+      nodes[0].write('new', Uint8Array.of(1))
+      world.run(ms)
+      world.heal()
+      world.run(6_000)
+      expect(nodes[5].replica.state.keyCount).toBe(2)
+    },
+  )
+})
+
+it.each([
+  ['nearby', 1, 0.5],
+  ['distant', 150, 4],
+  ['slow', 900, 0.5],
+])('answers to a %s peer, which take %i ms, grow to %d MiB', (_kind, delayMs, mebibytes) => {
+  const world = new World(1, defaultKvSettings)
+  const [source, away] = world.cluster(2, () => false)
+  away.crash()
+  for (let index = 0; index < 90; index++) source.write(`k${index}`, new Uint8Array(100_000))
+  world.run(2_000)
+  world.network.delayMs = () => delayMs
+  const carry = world.carry.bind(world)
+  let largest = 0
+  world.carry = (from, to, bytes, token) => {
+    largest = Math.max(largest, bytes.length)
+    carry(from, to, bytes, token)
+  }
+  away.restart()
+  world.run(60_000)
+  expect(away.replica.state.keyCount).toBe(90)
+  expect(Math.ceil(largest / 2 ** 19) / 2).toBe(mebibytes)
+})
