@@ -62,6 +62,9 @@ export async function openSafely<Found extends Checked>(
   await finishRebuild(path)
   const outcome = await attemptTwice(path, opening)
   if (typeof outcome !== 'string') return outcome
+  // A process that is out of descriptors or memory has learnt nothing about the files.
+  if (/too many open files|allocate memory|not enough memory/i.test(outcome))
+    throw new Error(outcome)
   if (opening.storedSequence !== undefined) throw new DamageError(outcome)
   await rebuild(path)
   const repaired = await attemptTwice(path, opening)
@@ -97,8 +100,9 @@ async function attempt<Found extends Checked>(
     database = await openDatabase(path, { createIfMissing: isNew, checksTables })
     // The witness may be behind after a crash, so the old logs have a say too. An unreadable log is
     // damage, and no sign of a disk that refuses writes.
-    const logged = await lastLoggedBatch(snapshot).catch(() => undefined)
-    if (logged === undefined) throw new Error('its log cannot be read')
+    const logged = await lastLoggedBatch(snapshot).catch((error: unknown) => {
+      throw diskRefuses(error) ? new Error('its log cannot be read') : error
+    })
     if (confirmed === undefined) throw new Error('the count of its writes is broken')
     minSequence = Math.max(knownSequence, logged)
     found = await check(database, minSequence)

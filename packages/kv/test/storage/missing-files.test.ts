@@ -82,6 +82,18 @@ describe('A running storage', { timeout: 60_000 }, () => {
     expect(await afterRestart(storage)).toEqual({ inTable: '1', inLog: '2' })
   })
 
+  test('is not repaired by a restart that runs out of file descriptors', async () => {
+    const { readFile } = promises
+    vi.spyOn(promises, 'readFile').mockImplementation((path, ...rest) =>
+      String(path).endsWith('.log')
+        ? Promise.reject(new Error('EMFILE: too many open files'))
+        : readFile(path, ...rest),
+    )
+    syncBuiltinESMExports()
+    await expect(open(directory)).rejects.toThrow('too many open files')
+    expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format'])
+  })
+
   test('is repaired by a restart on a file system without hard links', async () => {
     vi.spyOn(promises, 'link').mockRejectedValue(new Error('EPERM: operation not permitted'))
     syncBuiltinESMExports()
