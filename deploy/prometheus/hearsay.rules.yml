@@ -100,7 +100,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Somebody deleted the data directory of {{ $labels.member }}"
-          description: "It loses its keys and values when it ends. Restart it while other members run, so that it can copy their keys."
+          description: "It loses its keys and values when it ends. If no other member has them, save them with `hearsay kv export`. Then restart it."
 
       - alert: HearsayOverloaded
         expr: max by (job, member) (hearsay_verdict{job="hearsay", code="overloaded"}) > 0

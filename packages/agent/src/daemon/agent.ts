@@ -173,7 +173,7 @@ export class Agent implements AgentServices, Disposable {
     this.metrics = new Metrics(this, () => this.diagnosis.verdicts())
     this.history = new MetricHistory(this)
     this.census = new Census(parts.cluster, parts.node, parts.peers)
-    this.dataWatch = setInterval(() => this.checkDataDirectory(), dataWatchMs).unref()
+    this.dataWatch = setInterval(() => void this.checkDataDirectory(), dataWatchMs).unref()
   }
 
   [Symbol.dispose](): void {
@@ -445,10 +445,14 @@ export class Agent implements AgentServices, Disposable {
     )
   }
 
-  private checkDataDirectory(): void {
-    if (this.parts.data?.isGone !== true) return
-    clearInterval(this.dataWatch)
-    this.readiness.isDataGone = true
+  private async checkDataDirectory(): Promise<void> {
+    const { data } = this.parts
+    if (data === undefined) return
+    const isGone =
+      data.isGone || (data.storage !== undefined && (await data.storage.hasLostFiles()))
+    const isNews = isGone && !this.readiness.isDataGone
+    this.readiness.isDataGone = isGone
+    if (!isNews) return
     this.afterReady(() => {
       this.events.append({ event: 'warning', code: 'data-gone', text: dataGone })
       this.log.error(dataGone)

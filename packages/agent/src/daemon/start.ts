@@ -153,6 +153,7 @@ async function openStore(
   if (wire === 'none') return await openNativeStore({ maxBytes })
   const storage =
     data && (await openStorageWithProgress(data.storePath(wire), onProgress, maxBytes))
+  if (data !== undefined) data.storage = storage
   const options = { maxBytes, ...(storage !== undefined && { storage }) }
   try {
     return wire === 'native' ? await openNativeStore(options) : await openGoExampleStore(options)

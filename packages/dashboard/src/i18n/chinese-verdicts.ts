@@ -81,7 +81,10 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '任务“{subject}”最近一次运行没有完成（{names}）。',
     '进程在运行结束前退出或失联，或者集群没能及时裁定由谁运行。这次运行不会重试。',
   ],
-  'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但退出后会丢失全部键值。'],
+  'data-gone': [
+    '{names} 的数据目录已被删除，或其中的文件已丢失、损坏。',
+    '它仍在运行，但退出后会丢失全部键值。',
+  ],
   'degraded data-copy': [
     '{names} 使用另一个 Agent 数据目录的副本独自运行。',
     '原来的 Agent 当时仍在运行，因此副本没有加入它的集群，双方的写入互不同步。',
@@ -204,8 +207,10 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'See which keys take the most space.': '看看哪些键占用了空间。',
   'Delete some, or start all agents with a higher --kv-max-bytes.':
     '删除一些，或用更大的 --kv-max-bytes 启动所有 Agent。',
-  'Restart it while other members run, so that it can copy their keys.':
-    '趁其他成员在线时重新启动它，它会从它们那里取回全部数据。',
+  'If no other member has its keys, save them before it stops.':
+    '如果其他成员没有这些键，请在它停止之前先导出。',
+  'Restart it. It copies the keys of the members that run.': '重新启动它，它会从在线的成员复制键。',
+  'If you saved the keys, load them.': '如果导出过键，再把它们导入。',
   'If it belongs in that cluster, restart it with --join and the address of a member.':
     '如果它应当属于那个集群，请带上 --join 和某个成员的地址重新启动它。',
   'If it is meant to stay alone, stop it and delete members.json in its data directory.':

@@ -10,7 +10,8 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   'address-not-allowed': '该地址不在允许范围内。',
   'data-copy':
     '数据目录复制自另一个成员，因此不会自动加入它的集群。如需加入，请带上 --join 重新启动。',
-  'data-gone': '数据目录已被删除，此成员退出后会丢失全部键值。请趁其他成员在线时重新启动它。',
+  'data-gone':
+    '数据目录已被删除或缺少文件，此成员退出后会丢失全部键值。如果其他成员没有这些键，请先用 hearsay kv export 导出，再重新启动它。',
   'name-conflict': '另一个进程使用了已被占用的名称。',
   'name-taken': '另一个进程正在使用此成员的名称。',
   overload: '收到的数据超出处理能力，部分已丢弃。',

@@ -219,9 +219,11 @@ export const steps = {
   ],
   dataGone: (_name: string, info: MemberInfo): Step[] => [
     step(
-      'Restart it while other members run, so that it can copy their keys.',
-      commandFor('restart', info),
+      'If no other member has its keys, save them before it stops.',
+      'hearsay kv export keys.ndjson --http THAT_AGENT',
     ),
+    step('Restart it. It copies the keys of the members that run.', commandFor('restart', info)),
+    step('If you saved the keys, load them.', 'hearsay kv import keys.ndjson --http THAT_AGENT'),
   ],
   dataCopy: (): Step[] => [step(copyRemedy.join), step(copyRemedy.stayAlone)],
   lockHeld: (lock: string, info: MemberInfo): Step[] => [

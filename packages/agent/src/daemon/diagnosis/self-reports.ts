@@ -195,8 +195,8 @@ function clocks(snapshot: Snapshot): VerdictJson[] {
 }
 
 function stores(snapshot: Snapshot): VerdictJson[] {
-  return [...snapshot.reports].flatMap(([name, { store }]) =>
-    store === undefined
+  return [...snapshot.reports].flatMap(([name, { store, isDataGone }]) =>
+    store === undefined || isDataGone === true
       ? []
       : verdict(snapshot, {
           code: 'store',
@@ -245,7 +245,7 @@ function deleted(snapshot: Snapshot): VerdictJson[] {
     isDataGone === true
       ? verdict(snapshot, {
           code: 'data-gone',
-          text: `Somebody deleted the data directory of ${name}.`,
+          text: `Somebody deleted the data directory of ${name}, or files in it are missing or damaged.`,
           why: 'It keeps running, but loses its keys and values when it stops.',
           members: [name],
           steps: steps.dataGone(name, infoOf(snapshot, name)),

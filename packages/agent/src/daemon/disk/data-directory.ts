@@ -10,7 +10,7 @@ import {
 import { dirname, join, resolve } from 'node:path'
 import { readJsonFile } from '@hearsay/input'
 import type { KeyValueStore } from '@hearsay/kv'
-import { diskRefuses, makeDirectory } from '@hearsay/kv/internal'
+import { diskRefuses, makeDirectory, type WatchedFiles } from '@hearsay/kv/internal'
 import type { Member } from '@hearsay/memberlist'
 import { StoreUse } from 'hearsay/internal'
 import { z } from 'zod'
@@ -48,6 +48,8 @@ export class DataDirectory {
    * saved in `members.json`, and cleared once this agent has a peer.
    */
   copyOf: string | undefined
+  /** The storage of the key/value store in this directory, once it is open. */
+  storage: WatchedFiles | undefined
   private readonly lockPath: string
   private saved = ''
   /**

@@ -9,8 +9,9 @@ import { FirstCopy } from './first-copy.ts'
 import { JoinRefusal } from './join-refusal.ts'
 
 export const dataGone =
-  'The data directory was deleted, so this member loses its keys and values when it ends. ' +
-  'Restart it while other members run, so that it can copy their keys.'
+  'The data directory was deleted or has lost files, so this member loses its keys and values when it ends. ' +
+  'If no other member has them, save them first with `hearsay kv export`. ' +
+  'Then restart it, and import them or let it copy them from the other members.'
 
 /**
  * How long a joining agent may stay unready to find out whether any member runs hearsay's first
@@ -71,7 +72,7 @@ export class Readiness {
    * its cluster. It is false if the join was refused because our name is taken.
    */
   isSeeking = false
-  /** True once the data directory has been deleted. */
+  /** True while the data directory is deleted or lacks files of the store. */
   isDataGone = false
   /** The value of the flag `--ready-when-cut-off`. */
   readyWhenCutOff = false
@@ -128,10 +129,10 @@ export class Readiness {
     else if (this.awaitsGreetings || this.awaitsMembers) add('joining')
     if (this.list.nameTakenBy !== undefined) add('name-conflict')
     if (this.isCutOff && !this.keepsServing) add('cut-off')
-    if (lacksDescriptors(this.store.refusal?.message ?? '')) {
+    if (this.isDataGone) add('data-gone')
+    else if (lacksDescriptors(this.store.refusal?.message ?? '')) {
       reasons.push({ code: 'store', text: storeWithoutDescriptors })
     } else if (this.store.refusal !== undefined) add('store')
-    if (this.isDataGone) add('data-gone')
     const behind = this.membersAhead
     if (behind > 0) add('store-behind', behind)
     return reasons
