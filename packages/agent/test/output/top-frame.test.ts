@@ -5,10 +5,10 @@ import { memberOf } from '../fakes/fake-memberlist.ts'
 
 const sentence = 'Its machine answers, but nothing listens on its gossip port. '.repeat(3).trim()
 
-function frame(changes, count = 1) {
+function frame(changes, count = 1, state = 'alive') {
   const verdict = { text: 'bob crashed.', why: 'It is gone.', steps: [], of: 1, ...changes }
   const view = { members: ['bob'], sees: {}, verdicts: Array(count).fill(verdict) }
-  const input = { members: [memberJson(memberOf('bob'))], view, now: 0 }
+  const input = { members: [memberJson(memberOf('bob', { state }))], view, now: 0 }
   return topLines(input, { columns: 80, rows: 24 }, (_hue, text) => text)
 }
 
@@ -21,6 +21,10 @@ describe('A frame of hearsay top at 80 columns', () => {
     const lines = frame(changes)
     expect(lines.map((line) => line.trim()).join(' ')).toContain(sentence)
     expect(lines.filter(({ length }) => length > 80)).toEqual([])
+  })
+
+  test('does not count who hears a member that has left', () => {
+    expect(frame({}, 1, 'left').at(-1)).not.toContain(' of ')
   })
 
   test('keeps a long command on one line', () => {

@@ -67,7 +67,7 @@ function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
       member === undefined ? (child?.ready?.gossip ?? '') : addressText(member.host, member.port),
       httpCell(child),
       processCell(child),
-      member === undefined ? '' : `${hearing.length} of ${observers.length}`,
+      member === undefined || state === 'left' ? '' : `${hearing.length} of ${observers.length}`,
     ]
   }
   const view = new Map(reporter?.view)

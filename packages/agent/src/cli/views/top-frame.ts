@@ -51,7 +51,8 @@ function row(member: MemberJson, { sees }: ViewJson, now: number): Cell[] {
   const { host, name, port, roundTripMs, since, state } = member
   const observers = Object.keys(sees).filter((observer) => observer !== name)
   const hearing = observers.filter((observer) => sees[observer]?.[name] === undefined)
-  const heard = `${hearing.length} of ${observers.length}`
+  // The view omits members that have left, so they would seem to be heard by everyone.
+  const heard = state === 'left' ? '' : `${hearing.length} of ${observers.length}`
   return [
     name,
     stateCell(state),
