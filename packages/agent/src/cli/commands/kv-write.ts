@@ -12,9 +12,13 @@ import { type ClientInvocation, clientCommand } from './command.ts'
 import { readFileBytes, readMessage } from './input.ts'
 
 const deleteFlags = {
-  ifVersion: single('V', 'only if that agent has this version', (text) => text),
-  acks: single('N', 'wait until this many other members have stored it', wholeNumber(0, 1_024)),
-  acksTimeout: single('TIME', 'how long to wait for them', readDuration(1, kvLimits.askMs), {
+  ifVersion: single('V', 'only if the key has this version on the agent', (text) => text),
+  acks: single(
+    'N',
+    'wait until this many other members have stored the change',
+    wholeNumber(0, 1_024),
+  ),
+  acksTimeout: single('TIME', 'how long to wait for --acks', readDuration(1, kvLimits.askMs), {
     defaultText: '2s',
   }),
 }
@@ -22,21 +26,27 @@ const deleteFlags = {
 const putFlags = {
   ...deleteFlags,
   file: single('FILE', 'read the value from this file', (text) => text),
-  ttl: single('TIME', 'forget the key after this time', readDuration(1, kvLimits.ttlMs)),
-  ifAbsent: toggle('only if that agent does not have the key'),
+  ttl: single('TIME', 'the key expires after this time', readDuration(1, kvLimits.ttlMs)),
+  ifAbsent: toggle('only if the agent does not have the key'),
 }
 
 export const kvPut = clientCommand({
   description:
-    'Exits with 1 if the condition does not hold (then nothing changes) or if too few members confirmed in time (then it is written).',
+    'Exits with 1 if the condition fails, in which case nothing changes. It also exits with 1 if too few members confirm in time, but the key is then written.',
   operands: [
     keyOperand,
-    { form: '[value]', meaning: 'the value; - or none: stdin, byte for byte, up to 16 MiB' },
+    {
+      form: '[value]',
+      meaning: 'the value, up to 16 MiB; omit it or use - to read stdin unchanged',
+    },
   ],
   flags: putFlags,
   examples: [
-    ['hearsay kv put motd "back at noon" --ttl 2h', 'a text that expires'],
-    ['hearsay kv put config/web --file web.json --acks 2', 'a file that two others hold, too'],
+    ['hearsay kv put motd "back at noon" --ttl 2h', 'write a value that expires after two hours'],
+    [
+      'hearsay kv put config/web --file web.json --acks 2',
+      'write a file, and wait until two other members have it',
+    ],
   ],
   run: async (invocation) => {
     const { client, output, io, values } = invocation
@@ -76,12 +86,12 @@ export const kvPut = clientCommand({
 
 export const kvDel = clientCommand({
   description:
-    'Exits with 1 if that agent did not have the key. A write that is still on its way there is deleted all the same.',
+    'Exits with 1 if the agent did not have the key. The delete still applies to an earlier write that has not reached the agent yet.',
   operands: [keyOperand],
   flags: deleteFlags,
   examples: [
-    ['hearsay kv del motd', 'on the agent at 127.0.0.1:4001, and so everywhere'],
-    ['hearsay kv del config/web --acks 1', 'and wait until another one knows of it'],
+    ['hearsay kv del motd', 'delete the key on all members'],
+    ['hearsay kv del config/web --acks 1', 'wait until another member has stored the delete'],
   ],
   run: async ({ client, operands, output, io, values }) => {
     const path = keyPath(operands[0], acksQuery(values))
