@@ -37,7 +37,7 @@ export class ReplicaHandover {
   private leaves: number[]
   /** The announced writes that the peer has not confirmed, by digest. */
   private readonly window = new Map<number, Write>()
-  private patienceMs = STALL_MS
+  private stallTimeoutMs = STALL_MS
   private idlePolls = 0
   private progressAt: number
   private nextPollAt = 0
@@ -103,7 +103,7 @@ export class ReplicaHandover {
 
   private hasStalled(idleMs: number): boolean {
     if (this.idlePolls >= IDLE_POLLS) return idleMs > STALL_MS
-    return idleMs > this.patienceMs && !this.core.mayBeUnderWay(this.peer.name, this.progressAt)
+    return idleMs > this.stallTimeoutMs && !this.core.mayBeUnderWay(this.peer.name, this.progressAt)
   }
 
   private announce(): void {
@@ -126,7 +126,7 @@ export class ReplicaHandover {
       if (leaf === undefined) return
       for (const write of this.core.state.entries.writesIn(leaf)) {
         if (isNeeded(this.core, write)) this.window.set(write.digest, write)
-        if (write.valueBytes > kvLimits.messageBytes) this.patienceMs = STORING_MS
+        if (write.valueBytes > kvLimits.messageBytes) this.stallTimeoutMs = STORING_MS
       }
     }
   }

@@ -185,7 +185,7 @@ export const linkLimits = {
   oneWayMs: 1_000,
   /**
    * The maximum number of requests in flight to one peer. More are refused. A request's `headroom`
-   * multiplies this limit, so we accept `MOST_HEADROOM` times as many from a peer.
+   * multiplies this limit, so we accept `MAX_HEADROOM` times as many from a peer.
    */
   inFlightRequests: 16_384,
   /**

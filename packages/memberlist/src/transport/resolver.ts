@@ -38,7 +38,7 @@ export interface SystemResolverOptions {
   /** How many times each name server is tried. Default 2. */
   readonly tries?: number
   /** How long to wait for the name servers before also asking the system, in ms. Default 500. */
-  readonly patienceMs?: number
+  readonly fallbackDelayMs?: number
   /** Resolves a name through the operating system. Default: `dns.lookup` with all addresses. */
   readonly lookup?: (name: string) => Promise<readonly string[]>
 }
@@ -57,7 +57,7 @@ const systemLookups = new LookupQueue(systemClock, lookupAll)
  * takes seconds to give up on it.
  */
 export function systemResolver(options: SystemResolverOptions = {}): Resolver {
-  const { lookup, patienceMs = 500 } = options
+  const { lookup, fallbackDelayMs = 500 } = options
   return {
     addresses: async (name, signal) => {
       if (!name.includes('.')) return lookup?.(name) ?? systemLookups.lookupSoon(name, signal)
@@ -66,7 +66,10 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
       const unfollow = follow(over, [signal])
       try {
         const direct = askNameServers(name, options, either)
-        const early = await Promise.race([direct, wait(patienceMs, undefined, { signal: either })])
+        const early = await Promise.race([
+          direct,
+          wait(fallbackDelayMs, undefined, { signal: either }),
+        ])
         if (early !== undefined && early.length > 0) return early
         if (early !== undefined)
           return await (lookup?.(name) ?? systemLookups.lookupSoon(name, either))
@@ -81,7 +84,7 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
       withNameServers(options, signal, async (servers) => {
         const direct = servers.resolveSrv(name)
         if (name.endsWith('.')) return await direct
-        const timeout = wait(patienceMs, undefined, { ref: false })
+        const timeout = wait(fallbackDelayMs, undefined, { ref: false })
         const early = await Promise.race([direct.catch(() => undefined), timeout])
         if (early !== undefined) return early
         const domains = options.search ?? (options.servers ? [] : await searchDomains())

@@ -132,7 +132,7 @@ describe('the system resolver', () => {
     const resolver = systemResolver({
       servers: [`127.0.0.1:${silent.address().port}`],
       timeoutMs: 60_000,
-      patienceMs: 1,
+      fallbackDelayMs: 1,
       lookup: () => Promise.resolve(['10.9.9.9']),
     })
     expect(await resolver.addresses('shop.default', undefined)).toEqual(['10.9.9.9'])

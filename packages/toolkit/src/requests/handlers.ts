@@ -36,16 +36,16 @@ export class Handlers implements Feature {
     checkName(name)
     checkFunction(handler, 'A handler')
     node.checkOpen(`"${name}" cannot be handled`)
-    const counted: Handler<Data, Result> = (data, asking) => {
+    const counted: Handler<Data, Result> = (data, caller) => {
       this.handled++
-      if (!channels.handle.hasSubscribers) return handler(data, asking)
+      if (!channels.handle.hasSubscribers) return handler(data, caller)
       const context = {
         member: node.self.name,
         name,
-        from: asking.from,
-        headers: decodeHeaders(asking.headers),
+        from: caller.from,
+        headers: decodeHeaders(caller.headers),
       }
-      return trace(channels.handle, context, () => handler(data, asking))
+      return trace(channels.handle, context, () => handler(data, caller))
     }
     const remove = node.requests.handle(name, anything as Check<Data>, counted, { isSliced: true })
     names.add(name)

@@ -85,11 +85,11 @@ async function move(node: ClusterNode, log: StreamLog): Promise<void> {
     if (keepMs <= 0 || log.isHandedOver || node.isClosed) return
     const transfer: Transfer = { key, generation, chunks, end, keepMs }
     const offer: Offer = { key, generation, keepMs, memoryBytes }
-    const context =
+    const reply =
       log.bytes <= streamLimits.smallStreamBytes
         ? node.requests.transfer(member, ADOPT, transfer)
         : node.requests.transfer(member, COPY, offer, COPY_MS)
-    if ((await context.catch(() => false)) === true) log.isHandedOver = true
+    if ((await reply.catch(() => false)) === true) log.isHandedOver = true
   }
 }
 

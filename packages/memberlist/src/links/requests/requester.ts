@@ -162,8 +162,8 @@ export class Requester {
   private deadlineOf({ body, deadline, large }: PendingRequest): number {
     if (body.isTransfer !== true) return deadline
     // Giving up on a large frame wastes the parts that have crossed, so wait as long as the link.
-    const patienceMs = Math.max(body.timeoutMs, large === undefined ? 0 : this.limits.silenceMs)
-    return Math.max(deadline, this.peer.movedAt + patienceMs)
+    const stallTimeoutMs = Math.max(body.timeoutMs, large === undefined ? 0 : this.limits.silenceMs)
+    return Math.max(deadline, this.peer.movedAt + stallTimeoutMs)
   }
 
   private end({ id }: PendingRequest, result: RequestResult): void {
