@@ -9,6 +9,8 @@ export class ReplicaPeer {
    * How far the peer's clock is ahead of our monotonic clock. Undefined until it has been measured.
    */
   clockLead: number | undefined
+  /** How often we have asked again, because an answer came too late to measure the peer's clock. */
+  clockRetries = 0
   /**
    * When the peer last answered a status message promptly, by our corrected clock (`core.time`).
    * Its messages were not delayed at that moment. So a push that arrives afterwards cannot have

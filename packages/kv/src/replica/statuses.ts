@@ -26,6 +26,11 @@ const ASKED_AT_ONCE = 8
 const ROUNDS_AFTER_CHANGE = 5
 /** An answer that took longer than this is too imprecise to measure the peer's clock. */
 const MOST_CLOCK_DELAY_MS = 1_000
+/**
+ * Writes at a starting agent wait for the peers' clocks, so a late first answer is followed by a new
+ * request at once. This limit ends those requests on a line that is always too slow.
+ */
+const MAX_CLOCK_RETRIES = 32
 
 /**
  * Detects when a peer's entries differ from ours. Members regularly send each other a status with a
@@ -94,6 +99,8 @@ export class Statuses {
       const leads = peers.all.map(({ clockLead }) => clockLead)
       clock.compare(leads.filter((lead) => lead !== undefined))
     }
+    const isUnread = status.answerTo > 0 && peer.clockLead === undefined
+    if (isUnread && peer.clockRetries++ < MAX_CLOCK_RETRIES) this.ask(peer)
     if (isSame) {
       peer.differences = 0
       if (status.evidence !== undefined && status.evidence.endSum !== state.entries.endSum) {

@@ -194,3 +194,16 @@ it('edits and deletes stay if all members boot in 1970, and one has missed them'
   expect(nodes.map((node) => node.read('edited'))).toEqual(['new', 'new', 'new'])
   expect(nodes.filter((node) => node.read('deleted') !== undefined).length).toBe(0)
 })
+
+it("a starting member asks for its peers' clocks again at once if their answers came too late", () => {
+  const { world, nodes } = cluster(3)
+  const [node] = nodes
+  node.crash()
+  node.clockOffsetMs = -HOUR
+  world.network.change({ delayMs: [600, 600] })
+  node.restart()
+  world.run(2 * SECOND)
+  world.network.change({ delayMs: [5, 5] })
+  world.run(2 * SECOND)
+  expect(node.replica.clock.errorMs(node.instant)).toBeCloseTo(-HOUR, -4)
+})
