@@ -2,6 +2,7 @@ import { AckWaiters } from '../driver/ack-waiters.ts'
 import { ReplicaDriver, type Send } from '../driver/replica-driver.ts'
 import type { KvRuntime } from '../driver/runtime.ts'
 import { WriteBarrier } from '../driver/write-barrier.ts'
+import type { CopyProgress } from '../replica/copy-machine.ts'
 import type { ReplicaEvent } from '../replica/effects.ts'
 import type { MemoryLimit } from '../replica/state.ts'
 import { defaultKvSettings } from '../settings.ts'
@@ -82,6 +83,10 @@ export class EmbeddedStore {
   /** The other members that have a store, and whether this store has caught up with each. */
   get peers(): readonly { readonly name: string; readonly isCaughtUpWith: boolean }[] {
     return this.driver.replica.peers.all
+  }
+
+  copyProgress(): CopyProgress {
+    return this.driver.replica.copyProgress(this.driver.instant())
   }
 
   /** Whether `kvLimits.askedWrites` writes already wait for acknowledgements. */

@@ -10,6 +10,7 @@ import { Joining } from '../node/lifecycle/joining.ts'
 import type { Share } from '../node/load/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { SharedWrites } from '../node/shared-writes.ts'
+import { warnOfLostSources } from './lost-sources.ts'
 import { MapChanges } from './map-changes.ts'
 import { MapHandover } from './map-handover.ts'
 import { MapIndex, prefixOf } from './map-index.ts'
@@ -104,6 +105,7 @@ export class Maps implements Feature {
     this.writer = new MapWriter(node, this.store)
     this.handover = new MapHandover(node, this.store)
     replicate(node, this.store)
+    warnOfLostSources(node, this.store)
     this.sharedWrites.attach(this.store.barrier)
     node.use(InitialCopy).attach(() => (this.store?.stats().full === false ? this.store.peers : []))
     node.use(Joining).waitForCopy(

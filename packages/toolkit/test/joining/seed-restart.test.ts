@@ -164,3 +164,18 @@ describe("When a cluster's last process leaves while a new process runs at a for
     },
   )
 })
+
+test('two new processes warn if the only one with the maps crashes while they copy', {
+  tags: 'slow',
+}, async () => {
+  await using deployment = new Deployment(1, 20)
+  const source = await deployment.join()
+  for (let key = 0; key < 100; key++) {
+    await deployment.during(source.cluster.map('m').set(`${key}`, 'x'.repeat(50_000)))
+  }
+  const newcomers = [deployment.start(), deployment.start()]
+  while (source.traffic.bytes < 3_000_000) await deployment.advance(2)
+  source.crash()
+  await deployment.advance(30_000)
+  for (const { warnings } of newcomers) expect(warnings.join()).toContain('Keys may be missing')
+})
