@@ -45,7 +45,7 @@ export const defaultKvSettings: Readonly<Record<keyof KvSettings, number>> = {
  * The shortest time for which the tombstone of a delete is kept, even in a full store. By default
  * that is an hour.
  */
-export const leastTombstoneLifeMs = (settings: KvSettings): number => settings.tombstoneLifeMs / 24
+export const minTombstoneLifeMs = (settings: KvSettings): number => settings.tombstoneLifeMs / 24
 
 type Name = Exclude<keyof KvSettings, keyof DeprecatedSettings>
 

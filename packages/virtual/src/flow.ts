@@ -36,8 +36,8 @@ export class Flow {
   }
 
   /** Discards the latest writes until at most this many bytes are left. */
-  truncate(mostBytes: number): void {
-    while (this.bytes > Math.max(0, mostBytes)) this.bytes -= this.writes.pop()?.length ?? 0
+  truncate(maxBytes: number): void {
+    while (this.bytes > Math.max(0, maxBytes)) this.bytes -= this.writes.pop()?.length ?? 0
   }
 
   /** Sends what the line has room for. Call it when the path is no longer blocked. */

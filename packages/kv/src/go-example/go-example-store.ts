@@ -169,8 +169,8 @@ class GoExampleStore extends BaseStore implements KvStore {
     await this.replica.saver.close()
   }
 
-  protected page(prefix: string, after: string | undefined, most: number): EntryPage {
-    return this.replica.items.page(prefix, after, most)
+  protected page(prefix: string, after: string | undefined, max: number): EntryPage {
+    return this.replica.items.page(prefix, after, max)
   }
 
   protected async write(

@@ -41,8 +41,8 @@ export class Items {
     return true
   }
 
-  page(prefix: string, after: string | undefined, most: number): EntryPage {
-    return this.keys.page({ prefix, after, most }, (key) => this.entries.get(key))
+  page(prefix: string, after: string | undefined, max: number): EntryPage {
+    return this.keys.page({ prefix, after, max }, (key) => this.entries.get(key))
   }
 
   *values(): Generator<readonly [string, Uint8Array]> {

@@ -48,11 +48,11 @@ export class KeyIndex {
   }
 
   /**
-   * Returns at most `most` items whose keys begin with the prefix. If there are more, `next` is the
+   * Returns at most `max` items whose keys begin with the prefix. If there are more, `next` is the
    * key after which the next page begins.
    */
   page<Item>(
-    { prefix, after, most }: { prefix: string; after: string | undefined; most: number },
+    { prefix, after, max }: { prefix: string; after: string | undefined; max: number },
     itemOf: (key: string) => Item | undefined,
   ): { entries: Item[]; next: string | undefined } {
     const entries: Item[] = []
@@ -63,7 +63,7 @@ export class KeyIndex {
       if (!key.startsWith(prefix)) return false
       const item = itemOf(key)
       if (item === undefined) return true
-      if (entries.length >= most) {
+      if (entries.length >= max) {
         next = last
         return false
       }

@@ -1,4 +1,4 @@
-import { leastTombstoneLifeMs } from '../settings.ts'
+import { minTombstoneLifeMs } from '../settings.ts'
 import type { MessageOf } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
 import type { ReplicaHistory } from './history.ts'
@@ -80,7 +80,7 @@ export class LongAbsence {
   }
 
   get youngMs(): number {
-    return leastTombstoneLifeMs(this.core.settings)
+    return minTombstoneLifeMs(this.core.settings)
   }
 
   /**

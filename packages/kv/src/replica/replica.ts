@@ -19,7 +19,7 @@ import { ReplicaState } from './state.ts'
 import { Statuses } from './statuses.ts'
 import type { Write } from './write.ts'
 
-const ENDS_AT_ONCE = 2_048
+const EXPIRY_BATCH_SIZE = 2_048
 /**
  * How many overdue entries are cleaned up during each local write. A key needs at most two
  * cleanups, one to expire its value and one to forget its tombstone, so this rate keeps up with any
@@ -30,8 +30,8 @@ const ENDS_PER_WRITE = 4
  * The minimum delay of the timer that removes expired values. The native store's reads are not
  * affected by the delay, because they check the expiry time themselves.
  */
-const LEAST_DEADLINE_MS = 20
-const MOST_DEADLINE_MS = 60_000
+const MIN_DEADLINE_MS = 20
+const MAX_DEADLINE_MS = 60_000
 
 export interface ReplicaOptions {
   readonly settings: KvSettings
@@ -72,7 +72,7 @@ export class Replica {
   /**
    * When the pending `deadline` timers will fire, earliest first. Timers cannot be cancelled, so a
    * new one is set only if it will fire before all others. No timer is set for longer than
-   * `MOST_DEADLINE_MS`.
+   * `MAX_DEADLINE_MS`.
    */
   private readonly deadlinesAt: number[] = []
 
@@ -118,7 +118,7 @@ export class Replica {
     this.state.startedMs = this.core.time
     this.state.checkLimit()
     this.core.effects.setTimer('round', 1 + this.core.random(ROUND_MS))
-    this.armDeadline(LEAST_DEADLINE_MS)
+    this.armDeadline(MIN_DEADLINE_MS)
   }
 
   /** Adds a member as a peer. The driver reports only members that replicate the map. */
@@ -203,7 +203,7 @@ export class Replica {
     const stampTime = this.peers.all.length > 0 ? this.clock.stampTime(at) : time
     const write = this.state.write(key, value, expiresAt, time, stampTime)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
-    this.armDeadline(LEAST_DEADLINE_MS)
+    this.armDeadline(MIN_DEADLINE_MS)
     return write
   }
 
@@ -239,7 +239,7 @@ export class Replica {
       return
     }
     this.receive(peer, decoded.message)
-    this.armDeadline(LEAST_DEADLINE_MS)
+    this.armDeadline(MIN_DEADLINE_MS)
   }
 
   timerFired(at: Instant, timer: ReplicaTimer): void {
@@ -351,15 +351,15 @@ export class Replica {
 
   private endDue(): void {
     const { core, state, isSteady } = this
-    if (isSteady) state.endDue(core.time, ENDS_AT_ONCE)
-    this.armDeadline(isSteady ? LEAST_DEADLINE_MS : ROUND_MS)
+    if (isSteady) state.endDue(core.time, EXPIRY_BATCH_SIZE)
+    this.armDeadline(isSteady ? MIN_DEADLINE_MS : ROUND_MS)
   }
 
-  private armDeadline(leastMs: number): void {
+  private armDeadline(minMs: number): void {
     const { state, core } = this
     const inMs = state.nextDeadline - core.time
     if (inMs === Number.POSITIVE_INFINITY) return
-    const delayMs = Math.min(Math.max(inMs, leastMs), MOST_DEADLINE_MS)
+    const delayMs = Math.min(Math.max(inMs, minMs), MAX_DEADLINE_MS)
     const dueAt = core.at.now + delayMs
     const [next = Number.POSITIVE_INFINITY] = this.deadlinesAt
     if (next <= dueAt) return

@@ -1,4 +1,4 @@
-import { type KvSettings, leastTombstoneLifeMs } from '../settings.ts'
+import { type KvSettings, minTombstoneLifeMs } from '../settings.ts'
 import { Deadlines } from './deadlines.ts'
 import type { Write } from './write.ts'
 
@@ -88,12 +88,12 @@ export class Retention {
   /**
    * Returns a tombstone that may be forgotten to make room, and advances `horizon` if necessary.
    *
-   * The tombstone of a delete stays for at least `leastTombstoneLifeMs`, an hour by default. The
+   * The tombstone of a delete stays for at least `minTombstoneLifeMs`, an hour by default. The
    * cutoff for these tombstones is rounded down to a multiple of that time, so that all full
    * replicas forget the same ones.
    */
   evictable(time: number): Write | undefined {
-    const hourMs = leastTombstoneLifeMs(this.settings)
+    const hourMs = minTombstoneLifeMs(this.settings)
     this.forgottenUntil = Math.max(this.forgottenUntil, (Math.floor(time / hourMs) - 1) * hourMs)
     const oldest = this.expired.first
     if (oldest !== undefined && this.dispensable() === undefined) {

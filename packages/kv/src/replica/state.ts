@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
-import { type KvSettings, leastTombstoneLifeMs } from '../settings.ts'
+import { type KvSettings, minTombstoneLifeMs } from '../settings.ts'
 import { HashTree } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
 import { KeyIndex } from './key-index.ts'
@@ -247,10 +247,10 @@ export class ReplicaState {
 
   /**
    * Removes the values that have expired, and the tombstones that may be forgotten by now. One call
-   * handles at most `most` entries.
+   * handles at most `max` entries.
    */
-  endDue(time: number, most: number): void {
-    for (let count = 0; count < most; count++) {
+  endDue(time: number, max: number): void {
+    for (let count = 0; count < max; count++) {
       const write = this.retention.due(time)
       if (write !== undefined) this.expireOrForget(write, time)
       else if (!this.evictSurplus(time)) return
@@ -379,7 +379,7 @@ export class ReplicaState {
    * forget a delete's tombstone after only an hour.
    */
   mayBeDeleted(write: Write, time: number): boolean {
-    return write.ms + leastTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
+    return write.ms + minTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
   }
 
   /**
@@ -388,7 +388,7 @@ export class ReplicaState {
    * may have expired long ago.
    */
   isAhead(write: Write, time: number): boolean {
-    return write.ms > time + leastTombstoneLifeMs(this.settings)
+    return write.ms > time + minTombstoneLifeMs(this.settings)
   }
 
   /**

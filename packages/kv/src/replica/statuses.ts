@@ -8,7 +8,7 @@ import type { ReplicaPeer } from './peers.ts'
  * even if nothing has changed.
  */
 const ANNOUNCE_MS = 5_000
-const ANNOUNCED_AT_ONCE = 3
+const ANNOUNCE_BATCH_SIZE = 3
 /**
  * A replica is calm once nothing has changed or disagreed for this long. It then asks only one peer
  * in each such period. In a cluster so small that we ask all peers each time, it is never calm.
@@ -18,14 +18,14 @@ const CALM_MS = 15_000
  * In each round (`ROUND_MS`), we request a status from peers that may have writes that we lack.
  * This is the maximum number of such requests per round.
  */
-const ASKED_AT_ONCE = 8
+const REQUEST_BATCH_SIZE = 8
 /**
  * After our entries have changed, we send a status message to one random peer every `ROUND_MS`,
  * this many times.
  */
 const ROUNDS_AFTER_CHANGE = 5
 /** An answer that took longer than this is too imprecise to measure the peer's clock. */
-const MOST_CLOCK_DELAY_MS = 1_000
+const MAX_CLOCK_DELAY_MS = 1_000
 /**
  * Writes at a starting agent wait for the peers' clocks, so a late first answer is followed by a new
  * request at once. This limit ends those requests on a line that is always too slow.
@@ -58,7 +58,7 @@ export class Statuses {
     const { at, clock, peers, state } = this.core
     let asked = 0
     for (const peer of peers.all) {
-      if (this.isInDoubt(peer) && asked++ < ASKED_AT_ONCE) this.ask(peer)
+      if (this.isInDoubt(peer) && asked++ < REQUEST_BATCH_SIZE) this.ask(peer)
     }
     if (state.entries.total !== this.lastSum) this.roundsToAnnounce = ROUNDS_AFTER_CHANGE
     if (asked > 0 || this.roundsToAnnounce > 0) this.disturbedAt = at.now
@@ -93,7 +93,7 @@ export class Statuses {
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
     const delayMs = at.now - (status.answerTo - WANTS_EVIDENCE)
-    if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MOST_CLOCK_DELAY_MS) {
+    if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MAX_CLOCK_DELAY_MS) {
       peer.answeredMs = this.core.time
       peer.clockLead = status.clockMs + delayMs / 2 - at.now
       const leads = peers.all.map(({ clockLead }) => clockLead)
@@ -134,8 +134,8 @@ export class Statuses {
   private countToAsk(): number {
     const { at, clock, peers } = this.core
     if (this.isAnswerDue || clock.errorMs(at) !== 0) this.disturbedAt = at.now
-    const isCalm = peers.all.length > ANNOUNCED_AT_ONCE && at.now - this.disturbedAt >= CALM_MS
-    return isCalm ? Number(at.now - this.askedAt >= CALM_MS) : ANNOUNCED_AT_ONCE
+    const isCalm = peers.all.length > ANNOUNCE_BATCH_SIZE && at.now - this.disturbedAt >= CALM_MS
+    return isCalm ? Number(at.now - this.askedAt >= CALM_MS) : ANNOUNCE_BATCH_SIZE
   }
 
   private isInDoubt(peer: ReplicaPeer): boolean {
@@ -157,11 +157,11 @@ export class Statuses {
     })
   }
 
-  private randomPeers(most: number): ReplicaPeer[] {
+  private randomPeers(max: number): ReplicaPeer[] {
     const { peers, random } = this.core
     const left = [...peers.all]
     const chosen: ReplicaPeer[] = []
-    while (chosen.length < most && left.length > 0) {
+    while (chosen.length < max && left.length > 0) {
       chosen.push(...left.splice(random(left.length), 1))
     }
     return chosen

@@ -139,8 +139,8 @@ export abstract class BaseStore implements AsyncDisposable {
     const source = {
       log,
       selection: key === undefined ? { prefix } : { key },
-      page: (after: string | undefined, most: number) => {
-        if (key === undefined) return this.page(prefix, after, most)
+      page: (after: string | undefined, max: number) => {
+        if (key === undefined) return this.page(prefix, after, max)
         const entry = this.get(key)
         return { entries: entry === undefined ? [] : [entry], next: undefined }
       },
@@ -216,8 +216,8 @@ export abstract class BaseStore implements AsyncDisposable {
   /** Stops replicating and closes the storage. It runs after the last writes were handed over. */
   protected abstract stop(): Promise<void>
 
-  /** Returns up to `most` entries with this prefix whose keys follow `after`, in byte order. */
-  protected abstract page(prefix: string, after: string | undefined, most: number): EntryPage
+  /** Returns up to `max` entries with this prefix whose keys follow `after`, in byte order. */
+  protected abstract page(prefix: string, after: string | undefined, max: number): EntryPage
 
   /** Writes the key, or deletes it if `value` is undefined. */
   protected abstract write(

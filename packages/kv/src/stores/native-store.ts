@@ -94,11 +94,11 @@ export function listPacked(
   store: KeyValueStore,
   prefix: string,
   after: string | undefined,
-  most: number,
+  max: number,
 ): PackedPage {
   checkPrefix(prefix)
-  if (store instanceof NativeStore) return store.packedPage(prefix, after, most)
-  const { entries, next } = store.list({ prefix, after, limit: most })
+  if (store instanceof NativeStore) return store.packedPage(prefix, after, max)
+  const { entries, next } = store.list({ prefix, after, limit: max })
   return { entries: entries.flatMap(({ key }) => store.get(key) ?? []), next }
 }
 
@@ -175,8 +175,8 @@ export class NativeStore extends BaseStore implements KvStore {
     return write.expiresAt > 0 && write.isOver(this.time) ? undefined : packedEntryOf(write)
   }
 
-  packedPage(prefix: string, after: string | undefined, most: number): PackedPage {
-    return this.pageOf({ prefix, after, most }, ({ key, packedValue: value = '', expiresAt }) =>
+  packedPage(prefix: string, after: string | undefined, max: number): PackedPage {
+    return this.pageOf({ prefix, after, max }, ({ key, packedValue: value = '', expiresAt }) =>
       expiresAt > 0 ? { key, value, expiresAt } : { key, value },
     )
   }
@@ -254,8 +254,8 @@ export class NativeStore extends BaseStore implements KvStore {
     this.ackWaiters.close()
   }
 
-  protected page(prefix: string, after: string | undefined, most: number): EntryPage {
-    return this.pageOf({ prefix, after, most }, entryOf)
+  protected page(prefix: string, after: string | undefined, max: number): EntryPage {
+    return this.pageOf({ prefix, after, max }, entryOf)
   }
 
   private pageOf<Item>(

@@ -92,7 +92,7 @@ it('KeyIndex stays sorted as its chunks split and become empty', () => {
   const keys = Array.from({ length: 5_000 }, (_, n) => String((n * 7_919) % 5_000))
   for (const name of keys) index.add(name)
   for (const name of keys) if (/^[23]/.test(name)) index.remove(name)
-  const { entries } = index.page({ prefix: '', after: '15', most: 5_000 }, (name) => name)
+  const { entries } = index.page({ prefix: '', after: '15', max: 5_000 }, (name) => name)
   expect(entries).toEqual(keys.filter((name) => name > '15' && !/^[23]/.test(name)).sort())
 })
 
