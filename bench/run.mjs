@@ -30,6 +30,7 @@ const published = [
   'agent-costs',
   'store',
   'store-runs',
+  'store-pauses',
   'old-snapshot',
 ]
 const all = [...published, 'overview', 'codec', 'kv-crash']

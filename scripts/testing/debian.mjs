@@ -16,6 +16,7 @@ const PACKAGES = {
   dockerd: 'docker.io',
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',
+  gcc: 'build-essential',
   haproxy: 'haproxy',
   'host-local': 'containernetworking-plugins',
   ip: 'iproute2',
