@@ -45,6 +45,11 @@ export class ReplicaPeer {
   pushed: number
   /** Other members' writes that we pushed to the peer because they had replaced ours. */
   readonly relayed = new WeakSet<Write>()
+  /**
+   * During a transfer, we do not ask again for the peer's status before this time. A request in every
+   * round would take a large share of a slow line.
+   */
+  nextStatusAt = 0
   readonly answerSize = new AnswerSize()
   isPushing = false
   lastPushAt = Number.NEGATIVE_INFINITY

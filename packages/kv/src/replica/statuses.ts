@@ -77,6 +77,7 @@ export class Statuses {
   ask(peer: ReplicaPeer): void {
     this.askedAt = this.core.at.now
     this.isAnswerDue = true
+    peer.nextStatusAt = this.askedAt + this.core.settings.answerMs
     this.sendStatus(peer, true)
   }
 
@@ -93,6 +94,7 @@ export class Statuses {
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
     const delayMs = at.now - (status.answerTo - WANTS_EVIDENCE)
+    if (status.answerTo > 0) peer.nextStatusAt = Math.min(peer.nextStatusAt, at.now + 2 * delayMs)
     if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MAX_CLOCK_DELAY_MS) {
       peer.answeredMs = this.core.time
       peer.clockLead = status.clockMs + delayMs / 2 - at.now
@@ -141,6 +143,7 @@ export class Statuses {
   private isInDoubt(peer: ReplicaPeer): boolean {
     const { at, sources } = this.core
     if (at.now < peer.nextComparisonAt) return false
+    if (at.now < peer.nextStatusAt && this.core.isMoving(peer.name)) return false
     return peer.differences === 1 || !peer.isCaughtUpWith || sources.isUntried(peer)
   }
 
