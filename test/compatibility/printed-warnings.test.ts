@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { openNativeStore } from '@hearsay/kv'
-import { Keyring, Memberlist } from '@hearsay/memberlist'
+import { Keyring, Memberlist, MemberlistError, MemoryNetwork } from '@hearsay/memberlist'
 import { Serf } from '@hearsay/serf'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 
@@ -46,6 +46,31 @@ it('a member prints that its name is taken', async () => {
   await expect(join(list, peer)).rejects.toThrow()
   expect(printed).toEqual(['name-taken'])
 })
+
+it.each([
+  ['every connection', Number.POSITIVE_INFINITY, ['exchange-failed']],
+  ['one connection', 1, []],
+])(
+  'a member blames the TCP port only if it stays blocked: %s fails',
+  { tags: 'slow' },
+  async (_, failures, codes) => {
+    const network = new MemoryNetwork()
+    const [transport, other] = await Promise.all(
+      [1, 2].map((port) => network.transport({ host, port })),
+    )
+    const list = await start({ transport, pushPullIntervalMs: 100, crashWatch: false })
+    const dial = transport.dial.bind(transport)
+    let dials = 0
+    transport.dial = (...given) =>
+      dials++ < failures
+        ? Promise.reject(new MemberlistError('ERR_UNREACHABLE', 'Refused.'))
+        : dial(...given)
+    await join(await start({ transport: other, logger }), list)
+    await expect.poll(() => dials).toBeGreaterThan(5)
+    expect(list.stats().streams.blocked).toBeGreaterThan(0)
+    expect(printed).toEqual(codes)
+  },
+)
 
 it('a member with a listener prints nothing', async () => {
   const list = (await start({ label: 'a' })).on('warning', () => {})

@@ -375,7 +375,10 @@ export class MemberlistNode implements Effects, Parts {
       if (!isReached) this.exchanges.counters.blocked++
       const advice = ` ${name.text} answers over UDP. Is TCP port ${port} open in both directions?`
       this.warnings.warn('exchange-failed', isReached ? reason : reason + advice, host, port)
-      if (!isReached) this.warnings.printOnce('exchange-failed', reason + advice)
+      if (isReached || !this.warnings.wouldPrint('exchange-failed')) return
+      // A busy or restarting peer can fail one push/pull, so test both protocols before we print.
+      if (await this.exchanges.ping(record, this.engine.streamPingFor(record))) return
+      if (await this.answers(record)) this.warnings.printOnce('exchange-failed', reason + advice)
     }
   }
 

@@ -111,10 +111,14 @@ export class Warnings {
    * has a logger or a listener.
    */
   printOnce(code: WarningCode, text: string): void {
-    const isHeard = Boolean(this.logger) || this.events.emitter.listenerCount('warning') > 0
-    if (isHeard || this.printed.has(code)) return
+    if (!this.wouldPrint(code)) return
     this.printed.add(code)
     printWarning(`${code}: ${text}`)
+  }
+
+  wouldPrint(code: WarningCode): boolean {
+    const isHeard = Boolean(this.logger) || this.events.emitter.listenerCount('warning') > 0
+    return !isHeard && !this.printed.has(code)
   }
 
   /**
