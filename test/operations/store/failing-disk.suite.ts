@@ -23,7 +23,7 @@ const quick = [
   ['a start after a power failure', 'error', 1],
   ['a reopening', 'outage', 7],
   ['a flipped bit in a table', 'full', 13],
-  ['a missing CURRENT', 'kill', 29],
+  ['a missing CURRENT', 'kill', 47],
 ]
 
 it.each(IS_ALL ? all : quick)(

@@ -278,6 +278,8 @@ export class DiskStorage implements Storage, WatchedFiles {
   private async closeFiles(): Promise<void> {
     await this.working
     clearTimeout(this.stepTimer)
+    // This check is the last chance to save the records of a log that was deleted.
+    await this.files?.presence.isInDoubt()
     await this.files?.[Symbol.asyncDispose]()
   }
 

@@ -76,6 +76,7 @@ export class Files implements AsyncDisposable {
     this.ledger.advance()
     operations.push({ type: 'put', key: ledgerKey, value: this.storedLine })
     await writeDurably(this.database, operations)
+    this.presence.hasWritten = true
     const writtenBytes = this.ledger.liveBytes + this.ledger.deadBytes - bytesBefore
     this.compactor.afterWrite(writtenBytes)
   }

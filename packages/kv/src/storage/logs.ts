@@ -4,7 +4,7 @@
 //     file       blocks of 32 KiB, which no fragment crosses
 //     fragment   checksum u32 | length u16 | type u8 | a record, or a part of a record
 import { Buffer } from 'node:buffer'
-import { readFile } from 'node:fs/promises'
+import { open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CHECKSUM_BYTES, ledgerKey, recordOf } from './checked-record.ts'
 import { namesIn } from './folders.ts'
@@ -27,6 +27,22 @@ export async function lastLoggedBatch(path: string): Promise<number> {
     if (typeof line === 'object') sequence = Math.max(sequence, line.sequence)
   }
   return sequence
+}
+
+/**
+ * Whether the newest log among these files is missing or begins with no record. A log that another
+ * program has emptied begins with zeros, because LevelDB goes on writing at its old position.
+ */
+export async function isNewestLogBlank(path: string, names: readonly string[]): Promise<boolean> {
+  const name = names
+    .filter((each) => /^\d+\.log$/.test(each))
+    .sort((one, other) => Number.parseInt(one, 10) - Number.parseInt(other, 10))
+    .at(-1)
+  if (name === undefined) return true
+  const header = Buffer.alloc(HEADER_BYTES)
+  const log = await open(join(path, name), 'r')
+  await log.read(header, 0, HEADER_BYTES, 0).finally(() => log.close())
+  return header.every((byte) => byte === 0)
 }
 
 /** Returns the last complete record before the first damaged fragment, or an empty buffer. */

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Database, flushLog, tableBytes } from './database.ts'
 import { namesIn } from './folders.ts'
+import { isNewestLogBlank } from './logs.ts'
 import { manifestName } from './manifest.ts'
 import { usageOf } from './usage.ts'
 
@@ -10,6 +11,8 @@ import { usageOf } from './usage.ts'
  * deleted files, which the operating system discards when the process exits.
  */
 export class Presence {
+  /** Whether a batch was written since the log was last found empty. */
+  hasWritten = false
   private readonly database: Database
   /** The manifest at the first check. LevelDB keeps that file open, so no other gets its inode. */
   private manifest: { readonly name: string; readonly inode: number } | undefined
@@ -37,8 +40,11 @@ export class Presence {
     const { ino: inode } = await stat(join(database.location, name))
     this.manifest ??= { name, inode }
     if (inode !== this.manifest.inode) return true
-    // LevelDB still has the records of a deleted log in memory, and can save them in a table.
-    if (!names.some((each) => each.endsWith('.log'))) await flushLog(database)
+    // LevelDB still has the records of a deleted or emptied log in memory, and can save them in a table.
+    if (this.hasWritten && (await isNewestLogBlank(database.location, names))) {
+      await flushLog(database)
+      this.hasWritten = false
+    }
 
     if (names.join() === this.checkedNames) return false
     const neededBytes = await tableBytes(database)

@@ -1,5 +1,5 @@
 // @module-tag slow
-import { existsSync, promises, readdirSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, promises, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -80,6 +80,22 @@ describe('A running storage', { timeout: 60_000 }, () => {
     remove(/log/i)
     expect(await storage.hasLostFiles()).toBe(false)
     expect(await afterRestart(storage)).toEqual({ inTable: '1', inLog: '2' })
+  })
+
+  test.each([
+    ['deleted', rmSync],
+    ['emptied', truncateSync],
+  ])('loses nothing if its log is %s just before it closes', async (_, harm) => {
+    await using storage = await running()
+    const entries = join(directory, 'entries')
+    harm(
+      join(
+        entries,
+        readdirSync(entries).find((name) => name.endsWith('.log')),
+      ),
+    )
+    await storage.write(batchOf({ later: '3' }))
+    expect(await afterRestart(storage)).toEqual({ inTable: '1', inLog: '2', later: '3' })
   })
 
   test('is not repaired by a restart that runs out of file descriptors', async () => {
