@@ -3,21 +3,25 @@ import { kvLimits } from '../limits.ts'
 /** An answer that is delivered sooner has lost no time to distance. */
 const NEAR_MS = 40
 /** Answers grow while they are delivered within this time, and shrink if they take twice as long. */
-const TARGET_MS = 750
-const MAX_BYTES = 8 * kvLimits.messageBytes
+const TARGET_MS = 1_250
+const MAX_BYTES = 16 * kvLimits.messageBytes
+/** The peer applies an answer in one turn of its event loop, so the number of writes does not grow. */
+const MAX_WRITES = 2_000
 
 /**
  * Chooses the size of our answers to one peer. The peer asks again only when it has an answer, so
  * the line is idle for a round trip each time. Larger answers make up for that on a fast line to a
- * distant peer. Elsewhere they would only hold memory, and block the peer's event loop.
+ * distant peer. Elsewhere they would only hold memory.
  */
 export class AnswerSize {
-  bytes: number = kvLimits.messageBytes
+  private bytes: number = kvLimits.messageBytes
   private filledAt: number | undefined
 
-  /** Records that the current answer has no room for all the requested writes. */
-  filled(now: number): void {
+  /** Whether an answer with so many writes has room for another, which would make it `bytes` long. */
+  admits(now: number, writes: number, bytes: number): boolean {
+    if (writes === 0 || (bytes <= this.bytes && writes < MAX_WRITES)) return true
     this.filledAt = now
+    return false
   }
 
   finished(now: number): void {

@@ -147,10 +147,7 @@ export class ReplicaResponder {
           continue
         }
         const size = bytesWithoutLargeValue(write)
-        if (writes.length > 0 && bytes + size > limit.bytes) {
-          limit.filled(this.core.at.now)
-          return answer(doneLeaves)
-        }
+        if (!limit.admits(this.core.at.now, writes.length, bytes + size)) return answer(doneLeaves)
         bytes += size
         if (unmatched.size === 0) roomLeft -= valueBytes
         writes.push(withoutLargeValue(write))
@@ -167,10 +164,7 @@ export class ReplicaResponder {
       const write = this.core.state.entries.get(key)
       if (write === undefined) continue
       bytes += WRITE_HEADER_BYTES + key.length + write.valueBytes
-      if (writes.length > 0 && bytes > limit.bytes) {
-        limit.filled(this.core.at.now)
-        break
-      }
+      if (!limit.admits(this.core.at.now, writes.length, bytes)) break
       writes.push(write)
     }
     return writes

@@ -40,13 +40,13 @@ describe('six replicas that have been idle for a while', () => {
 
 it.each([
   ['nearby', 1, 0.5],
-  ['distant', 150, 4],
-  ['slow', 900, 0.5],
+  ['distant', 150, 8],
+  ['slow', 1_300, 0.5],
 ])('answers to a %s peer, which take %i ms, grow to %d MiB', (_kind, delayMs, mebibytes) => {
   const world = new World(1, defaultKvSettings)
   const [source, away] = world.cluster(2, () => false)
   away.crash()
-  for (let index = 0; index < 90; index++) source.write(`k${index}`, new Uint8Array(100_000))
+  for (let index = 0; index < 170; index++) source.write(`k${index}`, new Uint8Array(100_000))
   world.run(2_000)
   world.network.delayMs = () => delayMs
   const carry = world.carry.bind(world)
@@ -56,7 +56,7 @@ it.each([
     carry(from, to, bytes, token)
   }
   away.restart()
-  world.run(60_000)
-  expect(away.replica.state.keyCount).toBe(90)
+  world.run(200_000)
+  expect(away.replica.state.keyCount).toBe(170)
   expect(Math.ceil(largest / 2 ** 19) / 2).toBe(mebibytes)
 })
