@@ -1,7 +1,7 @@
 import { list, optional, text, tuple } from '../../common/shapes.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { decodeLockFrame, encodeLockFrame } from './lock-frames.ts'
-import type { Message } from './machine/messages.ts'
+import type { Body, Message } from './machine/messages.ts'
 import { isMessage } from './machine/validate.ts'
 import { instanceOf, MESSAGES, nameOf, processId } from './protocol.ts'
 
@@ -22,6 +22,8 @@ const isEnvelope = tuple(text, text, list(isMessage), optional(text))
  * not block the recipient's event loop.
  */
 const PER_ENVELOPE = 200
+/** A page with this many claims can take longer to cross a slow line than its recipient waits. */
+const LONG_PAGE_CLAIMS = 50
 
 /**
  * Whether the message keeps leases alive, and so must not wait behind bulk data. The vote tolerates
@@ -29,6 +31,8 @@ const PER_ENVELOPE = 200
  */
 const isUrgent = ({ type }: Message): boolean =>
   type === 'renew' || type === 'renewed' || type === 'news'
+
+const pageId = (to: string, { after }: Body<'page'>): string => `${after} ${to}`
 
 /**
  * Sends and receives the state machine's messages. The messages for one recipient from one turn of
@@ -39,6 +43,8 @@ export class Mailbox {
   private readonly node: ClusterNode
   private readonly relays: () => readonly string[]
   private outgoing = new Map<string, Message[]>()
+  /** The long pages of claims that are on their way. See `pageId`. */
+  private readonly pages = new Set<string>()
   private isFlushing = false
 
   /** @param relays returns the members that can forward messages to a process whose link is down */
@@ -68,6 +74,8 @@ export class Mailbox {
   }
 
   add(to: string, message: Message): void {
+    // The recipient repeats its request every second, and the copies would clog a slow line.
+    if (message.type === 'page' && this.pages.has(pageId(to, message))) return
     const messages = this.outgoing.get(to)
     if (messages === undefined) this.outgoing.set(to, [message])
     else messages.push(message)
@@ -113,7 +121,17 @@ export class Mailbox {
     }
     const frame = encodeLockFrame(messages, { sender: self, recipient: to })
     if (frame !== undefined && node.sendDirect(name, instanceOf(to), frame)) return
-    this.send(name, [node.instanceId, to, messages])
+    const page = messages.find((message) => message.type === 'page')
+    const envelope: Envelope = [node.instanceId, to, messages]
+    if (page === undefined || page.claims.length < LONG_PAGE_CLAIMS) this.send(name, envelope)
+    else void this.sendPage(name, envelope, pageId(to, page))
+  }
+
+  /** Sends the envelope as a request, whose end shows that the page has arrived or is lost. */
+  private async sendPage(name: string, envelope: Envelope, id: string): Promise<void> {
+    this.pages.add(id)
+    await this.node.requests.transfer(name, MESSAGES, envelope).catch(() => undefined)
+    this.pages.delete(id)
   }
 
   private send(name: string, envelope: Envelope): void {
