@@ -127,6 +127,7 @@ const untimed = [
   check('guarantees', 'deployments', () => deployments('--seeds=60')),
   check('guarantees', 'deployments-coordinator', () => deployments('--seeds=60', '--coordinator')),
   check('guarantees', 'store-faults', () => storeFaults('--seeds=200')),
+  check('guarantees', 'store-lines', () => storeFaults('--seeds=12', '--slow-lines')),
   check('manual', 'simulator-outputs', simulatorOutputs),
   check('sources', 'swarm', () => swarm(1, 25)),
   slow('guarantees', 'deployments-slow', () => deployments(`--from=${firstSeedOfToday()}`)),
@@ -135,6 +136,9 @@ const untimed = [
   ),
   slow('guarantees', 'store-faults-slow', () =>
     storeFaults('--seeds=10000', `--from=${firstSeedOfToday(10_000)}`),
+  ),
+  slow('guarantees', 'store-lines-slow', () =>
+    storeFaults('--seeds=300', `--from=${firstSeedOfToday()}`, '--slow-lines'),
   ),
   slow('sources', 'swarm-slow', () => swarm(26, 975)),
   slow('manual', 'evidence', evidence),

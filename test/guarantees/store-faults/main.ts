@@ -2,6 +2,7 @@
 //   npm run store-faults -- [--seeds 1000] [--from 1] [--jobs 2]
 //   npm run store-faults -- --faults clock,damage    only these faults
 //   npm run store-faults -- --versions release       all members on the last release; or today, mixed
+//   npm run store-faults -- --slow-lines             with large values on slow lines
 //   npm run store-faults -- --seed 17                replays one seed and prints its trace
 //   npm run store-faults -- --seed 17 --shrink       the same, without the steps that do not matter
 //   npm run store-faults -- --seed 17 --details      also prints statuses and disk operations
@@ -26,6 +27,7 @@ const { values } = parseArgs({
     job: text,
     faults: text,
     versions: text,
+    'slow-lines': flag,
     shrink: flag,
     details: flag,
   },
@@ -58,7 +60,8 @@ function choicesOf<Choice extends string>(
 
 const faults = choicesOf('faults', FAULTS)
 const versions = choicesOf('versions', ['today', 'mixed', 'release'] as const)?.[0]
-const planOf = (seed: number): Plan => drawPlan(seed, { faults, versions })
+const hasSlowLines = values['slow-lines']
+const planOf = (seed: number): Plan => drawPlan(seed, { faults, versions, hasSlowLines })
 const [from, seeds] = [numberOf('from', 1), numberOf('seeds', 1_000)]
 const jobs = numberOf('jobs', Math.min(availableParallelism(), 8, Math.ceil(seeds / 500)))
 
@@ -128,6 +131,7 @@ async function runAll(): Promise<void> {
     const options = (['faults', 'versions'] as const).flatMap((name) =>
       values[name] === undefined ? [] : `--${name} ${values[name]} `,
     )
+    if (hasSlowLines === true) options.push('--slow-lines ')
     console.log(`Replay a seed with: npm run store-faults -- ${options.join('')}--shrink --seed N`)
   }
   const steps = outcomes.reduce((sum, outcome) => sum + outcome.steps, 0)

@@ -109,6 +109,8 @@ export class MemberProcess implements VirtualProcess {
   readonly member: Member
   readonly version: Version
   readonly runtime: KvRuntime
+  /** When a part of a long message last moved to or from each member. */
+  readonly movedAt = new Map<string, number>()
   isAlive = true
   /** Undefined while it opens its storage. */
   store: OpenStore | undefined
@@ -139,6 +141,9 @@ export class MemberProcess implements VirtualProcess {
   get driver(): ReplicaDriver | undefined {
     return this.store?.driver
   }
+
+  readonly stalledMs = (name: string): number =>
+    this.member.world.scheduler.now - (this.movedAt.get(name) ?? -Infinity)
 
   wallNow(): number {
     return this.member.world.trueTime + this.member.clockAheadMs

@@ -5,6 +5,7 @@ import { Generator } from '../../../packages/virtual/src/generator.ts'
 import { listPeers } from './builds.ts'
 import type { Checker } from './checker.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
+import { SlowLines } from './slow-lines.ts'
 import type { World } from './world.ts'
 
 /** How long a message waits for a process to deliver it to, or for the news that it is lost. */
@@ -17,6 +18,7 @@ export class Network {
   lossShare = 0
   /** When a process or a link last changed, in the scheduler's `workedMs`. */
   changedAt = 0
+  readonly lines: SlowLines | undefined
   private readonly world: World
   private readonly members: readonly Member[]
   private readonly checker: Checker
@@ -29,6 +31,8 @@ export class Network {
     this.checker = checker
     this.world = world
     this.random = new Generator(world.plan.seed, 'network')
+    const { kbitPerPeer } = world.plan
+    if (kbitPerPeer !== undefined) this.lines = new SlowLines(world.scheduler, members, kbitPerPeer)
   }
 
   isConnected(one: Member, other: Member): boolean {
@@ -37,6 +41,19 @@ export class Network {
   }
 
   send(sender: MemberProcess, name: string, bytes: Uint8Array): Promise<void> {
+    const { lines } = this
+    const { process } = named(this.members, name)
+    if (lines === undefined || process === undefined) return this.travel(sender, name, bytes)
+    const isCut = (): boolean => this.cuts.has(sender.member.name + name)
+    return new Promise((resolve) => {
+      lines.carry(sender, process, bytes, isCut, (hasCrossed) => {
+        if (hasCrossed) resolve(this.travel(sender, name, bytes))
+        else sender.after(PATIENCE_MS, resolve)
+      })
+    })
+  }
+
+  private travel(sender: MemberProcess, name: string, bytes: Uint8Array): Promise<void> {
     const { random, world } = this
     const { scheduler, plan } = world
     const [from, to] = [sender.member, named(this.members, name)]

@@ -14,6 +14,9 @@ export const DAY_MS = 24 * HOUR_MS
 /** How many origins a history holds in small parts. */
 export const FEW_ORIGINS = 10
 
+/** The sizes of values on slow lines. The last is too large to be pushed. */
+const SLOW_SIZES = [8, 8, 8_000, 40_000, 90_000, 140_000]
+
 /** Each seed has only some of these, so that one kind of fault does not hide another. */
 export const FAULTS = [
   // A member stops, is killed or loses power, also at a chosen message or disk operation. It can
@@ -109,6 +112,8 @@ export interface Plan {
   readonly faults: readonly Fault[]
   readonly keys: number
   readonly delayMs: number
+  /** The rate of each member's uplink, divided by its peers. Without it, sizes cost no time. */
+  readonly kbitPerPeer?: number
   /** Lowers the store's limits, so that a few keys take as many messages and batches as millions. */
   readonly isInSmallParts: boolean
   /** Whether values from 100 bytes count as large. A first copy then never ends in one comparison. */
@@ -120,6 +125,8 @@ export interface Plan {
 export interface PlanOptions {
   readonly versions?: Plan['versions'] | undefined
   readonly faults?: readonly Fault[] | undefined
+  /** Draws slow lines, and values that take seconds to cross them. */
+  readonly hasSlowLines?: boolean | undefined
 }
 
 export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
@@ -132,12 +139,13 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
   const faults = options.faults ?? drawnFaults
   const drawnAuthor = random.pick(['today', 'today', 'today', 'release', 'format 1'] as const)
   const storedBy = versions !== 'today' && drawnAuthor === 'today' ? 'release' : drawnAuthor
-  const keys = random.pick([3, 8, 20])
+  const isSlow = options.hasSlowLines === true
+  const keys = isSlow ? 20 : random.pick([3, 8, 20])
   // Long values are held and stored in another way. Their own generator leaves a seed's steps alone.
   const sizes = [8, 8, new Generator(seed, 'sizes').pick([100, 100, 600, 8_000])]
-  const draw = new StepDrawer(random, kinds.length, keys, sizes, versions)
+  const draw = new StepDrawer(random, kinds.length, keys, isSlow ? SLOW_SIZES : sizes, versions)
   const delayMs = random.pick([1, 10, 150])
-  const isInSmallParts = random.chance(0.6)
+  const isInSmallParts = random.chance(0.6) && !isSlow
   const isOld = isInSmallParts && versions === 'today' && faults.includes('deploys')
   return {
     seed,
@@ -147,6 +155,7 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
     faults,
     keys,
     delayMs,
+    ...(isSlow && { kbitPerPeer: new Generator(seed, 'lines').pick([64, 64, 192]) }),
     isInSmallParts,
     firstWrites: draw.firstWrites(),
     steps: [
@@ -154,7 +163,7 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
       ...draw.deploys(isOld ? FEW_ORIGINS : 0),
       ...draw.episodes(faults),
     ],
-    hasLargeValues: random.chance(0.4),
+    hasLargeValues: random.chance(0.4) && !isSlow,
   }
 }
 

@@ -68,6 +68,8 @@ async function storeFirstData(cluster: Cluster): Promise<void> {
   await cluster.run(1_200)
   for (const step of plan.firstWrites) await play(cluster, step)
   await cluster.run(1_500)
+  if (plan.kbitPerPeer !== undefined)
+    await runWhile(cluster, () => cluster.checker.unequalKeys.length > 0)
   for (const member of members)
     member.hasFormat1 = plan.storedBy === 'format 1' && member.kind === 'agent'
 }
@@ -84,6 +86,7 @@ async function play(cluster: Cluster, step: Step): Promise<void> {
     case 'skip':
       // A disk operation that is under way does not take days.
       await cluster.run(40)
+      network.lines?.reset()
       scheduler.skip(step.ms)
       break
     case 'back up':
@@ -185,6 +188,7 @@ async function settle(cluster: Cluster): Promise<void> {
   for (const { memory } of members) Object.assign(memory, { tombstones: Infinity, bytes: Infinity })
   if (!(await agree(cluster))) return
   world.log('> two days pass')
+  network.lines?.reset()
   scheduler.skip(2 * DAY_MS)
   if ((await agree(cluster)) && plan.faults.includes('lost-entries')) await loseEntries(cluster)
 }
@@ -212,10 +216,19 @@ async function agree(cluster: Cluster): Promise<boolean> {
 }
 
 async function runWhile(cluster: Cluster, isUnsettled: () => boolean): Promise<void> {
+  const limitMs = SETTLING_MS + crossingMs(cluster.world.plan)
   await cluster.run(3_000)
-  for (let waitedMs = 0; waitedMs < SETTLING_MS && isUnsettled(); waitedMs += 3_000) {
+  for (let waitedMs = 0; waitedMs < limitMs && isUnsettled(); waitedMs += 3_000) {
     await cluster.run(3_000)
   }
+}
+
+/** How long all values that the plan ever writes take to cross its slow line once. */
+function crossingMs({ firstWrites, steps, kbitPerPeer = Infinity }: Plan): number {
+  const writes = [...firstWrites, ...steps].flatMap((step) =>
+    step.do === 'write' ? step.writes : [],
+  )
+  return writes.reduce((sum, { bytes = 0 }) => sum + (8 * bytes) / kbitPerPeer, 0)
 }
 
 /** Leaves out every step and write without which the plan still fails in the same way. */

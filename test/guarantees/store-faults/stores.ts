@@ -20,7 +20,12 @@ export async function openStore(
       changed: () => undefined,
       warn,
     })
-    const driver = store.connect(member.name, send, (to, bytes) => void send(to, bytes))
+    const driver = store.connect(
+      member.name,
+      send,
+      (to, bytes) => void send(to, bytes),
+      process.stalledMs,
+    )
     return {
       driver: driver as ReplicaDriver,
       read: (key) => store.get(key),
@@ -34,8 +39,8 @@ export async function openStore(
   const driver = await build.ReplicaDriver.open(build.checkSettings({}), storage, runtime)
   driver.replica.state.memory = member.memory
   const store = new build.NativeStore(driver, String(process.id))
-  if (member.world.isTraced) store.on('warning', warn)
-  driver.start(member.name, send)
+  store.on('warning', warn)
+  driver.start(member.name, send, process.stalledMs)
   return {
     driver,
     read: (key) => store.get(key)?.value,

@@ -217,6 +217,7 @@ export class Fleet extends EventEmitter<Events> {
     // would count as evidence of being first, which is a limit of discovery.
     if (plan.keeps === 'name and address') process.runtime.onStopped = undefined
     const { cluster, name, machine } = process
+    this.throttle(machine.index)
     const startedAt = this.now
     const replica: Replica = {
       id,
@@ -293,6 +294,13 @@ export class Fleet extends EventEmitter<Events> {
       this.repeat(replica, intervalMs, task)
       if (this.isUnderLoad) task()
     })
+  }
+
+  private throttle(index: number): void {
+    const { line, most } = this.plan
+    if (line === undefined || index % line.every !== 0) return
+    const kbitPerSecond = line.kbitPerPeer * (most - 1)
+    this.world.network.throttle(index, { kbitPerSecond, queueMs: line.queueMs })
   }
 
   private async exit(replica: Replica, listenersMs: number): Promise<void> {

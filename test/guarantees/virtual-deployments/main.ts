@@ -2,6 +2,7 @@
 //   npm run deployments -- [--seeds 300] [--from 1] [--jobs 2]
 //   npm run deployments -- --with pause     only the seeds whose plan matches this pattern
 //   npm run deployments -- --coordinator    other plans: on a coordinator, with its faults
+//   npm run deployments -- --slow-lines     other plans: with bulk data on slow lines
 //   npm run deployments -- --seed 17        replays one seed and prints its trace
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,6 +12,7 @@ import { parseArgs } from 'node:util'
 import { excessesOfSeed, Tally } from './ceilings.ts'
 import { drawCoordinatorPlan } from './draw-coordinator-plan.ts'
 import { drawPlan } from './draw-plan.ts'
+import { drawSlowLinePlan } from './draw-slow-line-plan.ts'
 import { EXCUSES } from './excuse-names.ts'
 import { type Outcome, runSeed } from './run.ts'
 import usualExcuses from './usual-excuses.json' with { type: 'json' }
@@ -30,14 +32,17 @@ const { values } = parseArgs({
     job: text,
     with: text,
     coordinator: { type: 'boolean' },
+    'slow-lines': { type: 'boolean' },
   },
 })
-const planOf = values.coordinator === true ? drawCoordinatorPlan : drawPlan
+const otherPlans = { coordinator: drawCoordinatorPlan, 'slow-lines': drawSlowLinePlan }
+const kind = (['coordinator', 'slow-lines'] as const).find((name) => values[name] === true)
+const planOf = kind === undefined ? drawPlan : otherPlans[kind]
 const store = values.coordinator === true ? 'coordinator' : 'peers'
 const usual = usualExcuses[store]
 
 function numberOf(
-  name: Exclude<keyof typeof values, 'with' | 'coordinator'>,
+  name: Exclude<keyof typeof values, 'with' | keyof typeof otherPlans>,
   otherwise: number,
 ): number {
   const number = Number(values[name] ?? otherwise)
@@ -92,7 +97,7 @@ function judgeExcuses(reports: readonly Report[]): boolean {
   const tally = new Tally(range, usual)
   for (const { seed, excuses } of reports) tally.add(excuses, planOf(seed).size)
   console.log(tally.table)
-  if (reports.length === range && range >= usual.seeds) {
+  if (kind !== 'slow-lines' && reports.length === range && range >= usual.seeds) {
     console.log(
       'To recalibrate, put this into test/guarantees/virtual-deployments/usual-excuses.json:',
     )
@@ -120,7 +125,7 @@ async function runAll(): Promise<void> {
   const passed = reports.filter(({ violations }) => violations.length === 0).length
   const isUsual = judgeExcuses(reports)
   const isGood = isUsual && passed === seeds.length
-  const replayed = `npm run deployments -- ${values.coordinator === true ? '--coordinator ' : ''}--seed N`
+  const replayed = `npm run deployments -- ${kind === undefined ? '' : `--${kind} `}--seed N`
   if (!isGood) {
     const quoted = given.map((each) => (/^[\w=-]+$/.test(each) ? each : JSON.stringify(each)))
     console.log(`Repeat this run with: npm run deployments -- ${quoted.join(' ')}`)

@@ -20,6 +20,8 @@ export interface Plan {
   readonly leasesMs: readonly number[]
   /** In addition to the millisecond of a LAN. */
   readonly roundTripMs: number
+  /** Every so many processes are behind a slow line, which all their connections share. */
+  readonly line?: { readonly kbitPerPeer: number; readonly queueMs: number; readonly every: number }
   readonly dnsLagMs: number
   /** How long DNS fails at the cold start. */
   readonly dnsOutageMs: number

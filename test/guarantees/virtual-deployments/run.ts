@@ -2,6 +2,7 @@ import { Generator } from '@hearsay/virtual'
 import type { Counts } from './ceilings.ts'
 import { changes, coldStart, coordinatorChanges, hostChanges } from './changes.ts'
 import { checkers } from './checkers/all.ts'
+import { bulk } from './checkers/bulk.ts'
 import type { Checker } from './checkers/checker.ts'
 import { drawPlan } from './draw-plan.ts'
 import { Excuses } from './excuses.ts'
@@ -44,7 +45,8 @@ class Run {
     fleet.log('', `seed ${seed}: ${JSON.stringify(plan)}`)
     for (const name of plan.checkers) {
       const fail = (text: string): void => this.fail(name, text)
-      const checker = checkers[name]({ fleet, excuses, fail, draws: new Generator(seed, name) })
+      const create = name === 'bulk' ? bulk : checkers[name]
+      const checker = create({ fleet, excuses, fail, draws: new Generator(seed, name) })
       fleet.on('running', (replica) => checker.attach?.(replica))
       this.checkers.set(name, checker)
     }
@@ -141,5 +143,6 @@ function describe({ plan, episode, convergedAt, usesCoordinator }: Fleet): strin
     `minimum ${plan.minimum}`,
     ...(usesCoordinator ? ['coordinator'] : []),
     ...(plan.roundTripMs > 0 ? [`round trip ${plan.roundTripMs} ms`] : []),
+    ...(plan.line === undefined ? [] : [`${plan.line.kbitPerPeer} kbit/s`]),
   ].join(', ')
 }

@@ -48,6 +48,29 @@ describe('Handing over the store to a peer before leaving', () => {
     expect(handOver()).toSatisfy(({ isComplete, ms }) => isComplete && ms < 1_000)
   })
 
+  test('gives up on a full peer after five seconds, although other data moves on the link', () => {
+    const { world, from, to, handOver } = onlyCopy(1, 1_000_000)
+    to.replica.state.memory = { room: 0, tombstones: Infinity }
+    from.stalledMs = () => 0
+    world.heal()
+    expect(handOver()).toSatisfy(({ isComplete, ms }) => !isComplete && ms < 8_000)
+  })
+
+  test('gives up five seconds after the link has stopped moving', () => {
+    const { world, from, handOver } = onlyCopy(1, 1)
+    const stopsAt = world.now + 30_000
+    from.stalledMs = () => Math.max(0, world.now - stopsAt)
+    expect(Math.floor(handOver().ms / 1_000)).toBe(35)
+  })
+
+  test('gives up after five minutes on a peer that keeps its link moving, but never answers', () => {
+    const { world, from, to } = onlyCopy(1, 1)
+    from.stalledMs = () => 0
+    from.replica.handOver(from.instant, to.name)
+    world.run(301_000)
+    expect(from.events).toContainEqual({ type: 'handover', member: to.name, isComplete: false })
+  })
+
   test('gives up after five seconds without progress', () => {
     const { isComplete, ms } = onlyCopy(1, 1).handOver()
     expect([isComplete, Math.floor(ms / 1_000)]).toEqual([false, 5])

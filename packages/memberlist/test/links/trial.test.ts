@@ -5,7 +5,7 @@ import { Link } from '../../src/links/link.ts'
 import { Publisher } from '../../src/links/topics/publisher.ts'
 import { Subscriber } from '../../src/links/topics/subscriber.ts'
 import { LinkTopic } from '../../src/links/topics/topic.ts'
-import { trial } from './trial.ts'
+import { slowTrial, trial } from './trial.ts'
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1)
 
@@ -16,6 +16,12 @@ afterEach(() => {
 describe('in randomized link tests, a subscriber', () => {
   it('receives every message in order or a prompt gap notification, despite crashes, leaves, restarts, blocked processes and broken connections', () => {
     for (const seed of seeds(18)) expect([seed, trial(seed).violations]).toEqual([seed, []])
+  })
+
+  it.for([false, true])('keeps these guarantees on slow lines (with faults: %s)', (withFaults) => {
+    for (const seed of seeds(process.env.CHECK_ALL ? 40 : 2)) {
+      expect([seed, slowTrial(seed, withFaults).violations]).toEqual([seed, []])
+    }
   })
 
   it('gets almost no gaps if there are no faults', () => {

@@ -49,6 +49,9 @@ const smallLimits: Partial<LinkLimits> = {
 const batchingLimits = { ...smallLimits, partBytes: 120, windowBytes: 240 }
 /** Among them some that get room only when others are done. */
 const LARGEST = 250
+/** On slow lines, a few messages have up to this size, early enough to arrive before the checks. */
+const BULK_BYTES = 200_000
+const BULK_END = 45_000
 /** Every other question is given up after so long without an answer. */
 const LATE_MS = 2_000
 
@@ -62,10 +65,16 @@ export function trial(seed: number, withFaults = true): Outcome {
   return new Trial(seed, withFaults).run()
 }
 
+/** A trial with the real limits, in which some messages take many seconds to cross a slow line. */
+export function slowTrial(seed: number, withFaults: boolean): Outcome {
+  return new Trial(seed, withFaults, true).run()
+}
+
 class Trial {
   private readonly network: Network
   private readonly names: readonly string[]
   private readonly withFaults: boolean
+  private readonly isSlow: boolean
   private readonly publications: Publication[] = []
   private readonly subscriptions: Subscription[] = []
   private readonly numbers = new Map<string, number>()
@@ -77,13 +86,29 @@ class Trial {
     readonly to: number
   }[] = []
 
-  constructor(seed: number, withFaults: boolean) {
+  constructor(seed: number, withFaults: boolean, isSlow = false) {
     const limits = seed % 2 === 0 ? batchingLimits : smallLimits
-    this.network = new Network(seed, withFaults ? limits : {})
-    if (seed % 3 === 0) this.network.versions.set('a', 1).set('b', 2)
-    if (withFaults) this.network.logShareBytes = 5_000
+    this.network = new Network(seed, withFaults && !isSlow ? limits : {})
+    if (seed % 3 === 0 && !isSlow) this.network.versions.set('a', 1).set('b', 2)
+    if (withFaults && !isSlow) this.network.logShareBytes = 5_000
     this.withFaults = withFaults
     this.names = NAMES.slice(0, 3 + this.below(3))
+    this.isSlow = isSlow
+    if (isSlow) for (const name of this.names.slice(this.below(3))) this.throttle(name)
+  }
+
+  private throttle(name: string): void {
+    const { network, names } = this
+    network.network.throttle(network.placeOf(name), {
+      kbitPerSecond: [64, 64, 192][this.below(3)] * (names.length - 1),
+      queueMs: [20, 100, 500][this.below(3)],
+      sendBufferBytes: [16_384, 262_144, 4_194_304][this.below(3)],
+    })
+  }
+
+  /** Whether slow lines are the only trouble. Then no process leaves, and nothing may be lost. */
+  private get isOnlySlow(): boolean {
+    return this.isSlow && !this.withFaults
   }
 
   run(): Outcome {
@@ -110,6 +135,7 @@ class Trial {
         ...this.recovered(),
         ...this.answered(),
         ...this.oneWayInOrder(),
+        ...(this.isOnlySlow ? this.undisturbed() : []),
       ],
       delivered: heard.filter((each) => 'text' in each).length,
       gaps: heard.filter((each) => 'gap' in each).length,
@@ -137,7 +163,7 @@ class Trial {
     else if (draw < 0.74) this.publish(process, topic, this.withFaults && draw < 0.14 ? 30 : 1)
     else if (draw < 0.83) this.subscribe(process, topic)
     else if (draw < 0.86) this.unsubscribe(process, topic)
-    else if (draw < 0.87) this.leave(process)
+    else if (draw < 0.87 && !this.isOnlySlow) this.leave(process)
     else if (this.withFaults) this.fault(process, (draw - 0.87) / 0.13)
   }
 
@@ -178,6 +204,9 @@ class Trial {
 
   /** One of four travels as parts. */
   private long(text: string): string {
+    if (this.isSlow && this.network.now < BULK_END && this.chance() < 0.02) {
+      return text.padStart(this.below(BULK_BYTES))
+    }
     return this.chance() < 0.25 ? text.padStart(this.below(LARGEST)) : text
   }
 
@@ -394,6 +423,17 @@ class Trial {
           .filter((text) => !texts.includes(text))
           .map((text) => `recovery: ${subscription.by.name} never gets ${text}`)
       })
+  }
+
+  /** A slow line alone breaks no link, and makes no member seem unreachable. */
+  private undisturbed(): string[] {
+    const lost = this.questions.filter(({ answers }) => answers.includes('(lost)'))
+    return [
+      ...lost.map(({ text }) => `slow: ${text.trimStart()} was lost`),
+      ...this.running.flatMap(({ name, unreachable }) =>
+        unreachable.map((peer) => `slow: ${name} reports ${peer} as unreachable`),
+      ),
+    ]
   }
 
   /** One-way messages of a sender arrive at most once, and in order. */
