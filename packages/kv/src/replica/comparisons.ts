@@ -8,8 +8,8 @@ import type { LongAbsence } from './long-absence.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Origin, Write } from './write.ts'
 
-const MOST_PAUSE_MS = 30_000
-const MOST_TRIES = 4
+const MAX_PAUSE_MS = 30_000
+const MAX_TRIES = 4
 /**
  * Stops a peer that invents keys from keeping a comparison running forever. Once the peer has sent
  * this many keys for one leaf of the hash tree, each further reply must contain a write that we
@@ -102,6 +102,8 @@ export class Comparisons {
    * writes up to sequence number `number` are stored.
    */
   private unmerged: { readonly comparison: Comparison; readonly number: number } | undefined
+  /** The peers whose last comparison ended without an answer. */
+  private readonly silent = new WeakSet<ReplicaPeer>()
   private requests: number
   private nextAt = 0
   private nextHistoryAt = 0
@@ -174,24 +176,33 @@ export class Comparisons {
     const { current } = this
     const { at, settings } = this.core
     if (current === undefined) return
-    const { peer, askedAt, sentAt, tries } = current
-    if (at.now - sentAt < settings.answerMs * Math.min(tries, MOST_TRIES)) return
-    // Wait for an answer that is crossing a slow line. But if the peer is sending large values
-    // first, give the other peers their turn. Those values arrive without a comparison.
-    const isUnderWay =
-      this.core.mayBeUnderWay(peer.name, askedAt) && !this.inbox.isFetchingFrom(peer)
-    if (tries < MOST_TRIES || isUnderWay) {
+    const { sentAt, tries } = current
+    if (at.now - sentAt < settings.answerMs * Math.min(tries, MAX_TRIES)) return
+    if (tries < MAX_TRIES || this.isWorthWaiting(current)) {
       current.tries++
       this.ask(current)
       return
     }
+    this.silent.add(current.peer)
     this.fail(current)
+  }
+
+  /** Whether an overdue answer may be crossing a slow line, and should keep other peers waiting. */
+  private isWorthWaiting({ peer, askedAt, pending }: Comparison): boolean {
+    // Large values that the peer is sending first arrive without a comparison.
+    if (!this.core.mayBeUnderWay(peer.name, askedAt) || this.inbox.isFetchingFrom(peer))
+      return false
+    // A peer that has not answered at all may have a hanging disk, so the others get their turn.
+    const isNext = (other: ReplicaPeer): boolean =>
+      other !== peer && other.differences > 0 && !this.silent.has(other)
+    return pending.type === 'lack' || !this.core.peers.all.some(isNext)
   }
 
   differences(peer: ReplicaPeer, answer: MessageOf<'differences'>): void {
     const { current } = this
     if (current?.peer !== peer || current.pending.request !== answer.request) return
     if (current.pending.type !== 'compare') return
+    this.silent.delete(peer)
     current.evidence = answer.evidence
     peer.isOlderRelease = answer.evidence === undefined
     if (current.pending.wantsHistory) {
@@ -360,7 +371,7 @@ export class Comparisons {
     peer.differences = 0
     // If the comparison brought no new write, wait longer before the next one.
     peer.pauseMs =
-      taken > 0 ? 0 : Math.min(MOST_PAUSE_MS, Math.max(settings.compareMs, peer.pauseMs * 2))
+      taken > 0 ? 0 : Math.min(MAX_PAUSE_MS, Math.max(settings.compareMs, peer.pauseMs * 2))
     peer.nextComparisonAt = at.now + peer.pauseMs
     peer.wasCaughtUpWith ||= peer.isCaughtUpWith
     peer.isCaughtUpWith = isWhole
