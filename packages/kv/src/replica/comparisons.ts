@@ -224,7 +224,8 @@ export class Comparisons {
       const hadOld = ours.some((write) => write.hasValue && state.mayBeDeleted(write, time))
       current.expected.set(leaf, { sum, hadOld })
     }
-    const { history, leaves } = current
+    const { history } = current
+    const leaves = new Set(current.leaves)
     this.core.sources.offered(peer, { originId: answer.evidence?.originId, history, leaves })
     if (current.wantsAll) current.leaves = allLeaves()
     this.askOrEnd(current)
@@ -253,6 +254,8 @@ export class Comparisons {
     current.isWhole &&= isWhole && answer.isWhole
     const done = current.leaves.splice(0, Math.min(asked, answer.doneLeaves))
     if (done.length > 0) current.offered.clear()
+    const hadRoom = answer.isWhole && !state.isFull && !this.inbox.isOverloaded
+    if (hadRoom) this.core.sources.fetched(peer, done)
     const hasNewKeys = noteOffered(current, answer.writes)
     // If the answer brought nothing new for the current leaf of the hash tree, skip that leaf.
     // Otherwise we could request it forever.
@@ -335,7 +338,7 @@ export class Comparisons {
     if (current.leaves.length === 0) {
       this.end(current, current.isWhole)
       this.adoptHistory(current)
-      if (current.isWhole) this.core.sources.caughtUp(current.peer)
+      if (current.isWhole) this.core.sources.caughtUp(current.peer, current.evidence?.originId)
       return
     }
     const { entries, isFull, room: free } = this.core.state

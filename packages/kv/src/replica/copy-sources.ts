@@ -12,8 +12,8 @@ interface Offer {
   readonly originId: string | undefined
   /** The writes that the peer had received. */
   readonly history: ReplicaHistory | undefined
-  /** The leaves of the hash tree in which the peer has entries. */
-  readonly leaves: readonly number[]
+  /** The leaves of the hash tree in which the peer has entries that we have not fetched. */
+  readonly leaves: Set<number>
   /** For each leaf, one key whose large value the peer has announced but not sent. */
   readonly announced: Map<number, string>
 }
@@ -60,7 +60,12 @@ export class CopySources {
     // A member can restart, and lose its keys, before gossip notices that it was gone.
     if (before !== undefined && before.originId !== originId) this.interrupted(peer)
     const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
-    this.offers.set(peer, { originId, history, leaves: [...leaves], announced })
+    this.offers.set(peer, { originId, history, leaves, announced })
+  }
+
+  /** Records that these leaves have arrived. They may become empty later, when tombstones end. */
+  fetched(peer: ReplicaPeer, leaves: readonly number[]): void {
+    for (const leaf of leaves) this.offers.get(peer)?.leaves.delete(leaf)
   }
 
   /** Records a write that the peer has sent without its value. */
@@ -80,8 +85,11 @@ export class CopySources {
     if (!isComplete) this.lost.set(name, { offer, tried: new WeakSet() })
   }
 
-  /** Call this whenever we turn out to have all writes of a peer. */
-  caughtUp(peer: ReplicaPeer): void {
+  /**
+   * Call this whenever we turn out to have all writes of a peer.
+   * @param originId the id of the peer's process, if a comparison has shown it
+   */
+  caughtUp(peer: ReplicaPeer, originId?: string): void {
     this.offers.delete(peer)
     for (const [name, { offer, tried }] of this.lost) {
       // New writes fill empty leaves too, and would in time hide the loss. So the leaves count only
@@ -90,7 +98,8 @@ export class CopySources {
         offer === undefined
           ? !tried.has(peer) && peer.sum !== 0
           : (!tried.has(peer) && this.hasFilled(offer)) || this.hasReceived(offer)
-      if (isRecovered) this.lost.delete(name)
+      const isBack = originId !== undefined && originId === offer?.originId
+      if (isRecovered || isBack) this.lost.delete(name)
       else tried.add(peer)
     }
   }
@@ -112,7 +121,7 @@ export class CopySources {
   private hasFilled({ leaves, announced }: Offer): boolean {
     const { entries } = this.state
     return (
-      leaves.every((leaf) => entries.leafSum(leaf) !== 0) &&
+      [...leaves].every((leaf) => entries.leafSum(leaf) !== 0) &&
       [...announced.values()].every((key) => entries.get(key) !== undefined)
     )
   }

@@ -117,3 +117,19 @@ describe('Two members that have lost their only source keep waiting', () => {
     expect(watch(6_000)).toEqual(['interrupted', 'interrupted'])
   })
 })
+
+it('a leaf that was fetched from a lost source, and has become empty since, is not awaited', () => {
+  const { world, source, newcomers, held } = scene(1, { holders: 2 })
+  const [[node], other] = [newcomers, world.nodes[1]]
+  other.crash()
+  for (let count = 0; count < 3; count++) source.write('1/0', new Uint8Array(1))
+  node.restart()
+  while (held(node) === 0) world.run(1)
+  source.crash()
+  world.run(2_000)
+  other.restart()
+  const [{ key }] = node.replica.state.entries.values()
+  for (const { replica } of [node, other]) replica.state.drop(replica.state.entries.get(key))
+  world.run(5_000)
+  expect(node.replica.sources.lostNames).toEqual([])
+})
