@@ -5,8 +5,8 @@ import { until } from '../../test/support/until.ts'
 import { Agent } from './agent.ts'
 import { KEY, type Line, startAt } from './line.ts'
 
-/** The gossip about the joins has ended after this long. */
-const SETTLE_MS = 30_000
+/** After this long, the gossip about the joins has ended and unused links are idle. */
+const SETTLE_MS = 45_000
 
 /** Starts a cluster in which one agent is across the line. */
 export async function idleAgents(
