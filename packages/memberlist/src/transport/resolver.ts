@@ -60,7 +60,10 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
   const { lookup, fallbackDelayMs = 500 } = options
   return {
     addresses: async (name, signal) => {
-      if (!name.includes('.')) return lookup?.(name) ?? systemLookups.lookupSoon(name, signal)
+      const isFirst = systemLookups.isFirstAttempt(name)
+      const askSystem = (until: AbortSignal | undefined): Promise<readonly string[]> =>
+        lookup?.(name) ?? systemLookups.lookup(name, until, isFirst)
+      if (!name.includes('.')) return askSystem(signal)
       const over = new AbortController()
       const either = over.signal
       const unfollow = follow(over, [signal])
@@ -71,9 +74,8 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
           wait(fallbackDelayMs, undefined, { signal: either }),
         ])
         if (early !== undefined && early.length > 0) return early
-        if (early !== undefined)
-          return await (lookup?.(name) ?? systemLookups.lookupSoon(name, either))
-        const system = lookup?.(name) ?? systemLookups.lookup(name, either)
+        const system = askSystem(either)
+        if (early !== undefined) return await system
         return await Promise.any([direct, system].map(known)).catch(() => system)
       } finally {
         unfollow()

@@ -15,9 +15,11 @@ function start() {
     return ['10.0.0.1']
   })
   /** Looks the names up, and gives up after `ms`. */
-  const round = async (names, ms, method = 'lookup') => {
+  const round = async (names, ms, isNew = false) => {
     const stop = new AbortController()
-    const answers = Promise.allSettled(names.map((name) => queue[method](name, stop.signal)))
+    const answers = Promise.allSettled(
+      names.map((name) => queue.lookup(name, stop.signal, isNew && queue.isFirstAttempt(name))),
+    )
     await vi.advanceTimersByTimeAsync(ms)
     stop.abort()
     return (await answers).flatMap(({ value }) => value ?? [])
@@ -49,10 +51,16 @@ describe("the queue of the system's name lookups", () => {
     expect(asked).toEqual(['a', 'b', 'c', 'a'])
   })
 
+  it('resolves a quick name again while a slow lookup is still running', async () => {
+    const { round } = start()
+    await round(['a', 'quick'], 100, true)
+    expect(await round(['a', 'quick'], 100, true)).toEqual(['10.0.0.1'])
+  })
+
   it('resolves a quick name that is listed after slow ones, at first and later', async () => {
     const { asked, round } = start()
     for (let count = 0; count < 2; count++) {
-      expect(await round(['a', 'b', 'quick'], 100, 'lookupSoon')).toEqual(['10.0.0.1'])
+      expect(await round(['a', 'b', 'quick'], 100, true)).toEqual(['10.0.0.1'])
       await vi.runAllTimersAsync()
     }
     expect(asked).toEqual(['a', 'b', 'quick', 'quick', 'a'])
