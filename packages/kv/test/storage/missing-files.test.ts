@@ -7,7 +7,7 @@ import { copyFolder } from '../../../../test/support/copy-folder.ts'
 import { openStorageWithProgress as open } from '../../src/storage/open-storage.ts'
 import { batchOf, contents, temporaryDirectory } from './contents.ts'
 
-let directory
+let directory: string
 
 beforeEach(async ({ skip }) => {
   skip(process.platform === 'win32', 'Windows cannot delete files that are open')
