@@ -26,7 +26,7 @@ interface Checked {
   readonly fault: string | undefined
 }
 
-export interface Opening<Found extends Checked> {
+interface Opening<Found extends Checked> {
   /** Looks for damage in the opened database, which must hold the batch with this number. */
   readonly check: (database: Database, minSequence: number) => Promise<Found>
   /**
