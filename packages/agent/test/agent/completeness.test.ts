@@ -56,11 +56,11 @@ test.each([
   [
     'may lack keys if a member disappeared while it was copying from that member',
     false,
-    { hasLostSource: true },
+    { phase: 'interrupted' },
   ],
 ])('A restarted agent without peers %s', async (_, isWhole, situation) => {
-  const { keys = 1, hasLostSource = false, wasLast = true } = situation
-  const { reason } = agentWith({ keys, peers: 0 }, { state: 'incomplete', hasLostSource }, wasLast)
+  const { keys = 1, phase = 'alone', wasLast = true } = situation
+  const { reason } = agentWith({ keys, peers: 0 }, { state: 'incomplete', phase }, wasLast)
   expect((await reason()) === undefined).toBe(isWhole)
 })
 
