@@ -10,6 +10,8 @@ export interface QueuedFrame extends LargeFrame {
   readonly serial: number
   /** Whether the frame is so large that later frames may overtake it. */
   readonly isLarge: boolean
+  /** For a topic frame, its offset in the publisher's log. */
+  readonly offset: number
   whole: Uint8Array
   sentBytes: number
   next: QueuedFrame | undefined
@@ -32,10 +34,10 @@ export class Lane {
     this.id = id
   }
 
-  add(whole: Uint8Array, serial: number, isLarge: boolean): QueuedFrame {
+  add(whole: Uint8Array, serial: number, isLarge: boolean, offset: number): QueuedFrame {
     // Omit the length prefix, since each part states how many bytes are left.
     const rest = whole.subarray(LENGTH_BYTES)
-    const frame = { serial, isLarge, whole, rest, sentBytes: 0, next: undefined }
+    const frame = { serial, isLarge, offset, whole, rest, sentBytes: 0, next: undefined }
     if (this.last === undefined) this.first = frame
     else this.last.next = frame
     this.last = frame

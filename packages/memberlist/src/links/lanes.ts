@@ -65,9 +65,9 @@ export class Lanes {
   }
 
   /** Writes a frame of a topic, in order with all earlier topic frames. */
-  writeInOrder(now: number, frame: Uint8Array): void {
+  writeInOrder(now: number, frame: Uint8Array, offset: number): void {
     if (this.fitsNow(frame)) this.emit(now, frame)
-    else this.enqueue(now, this.topics, frame)
+    else this.enqueue(now, this.topics, frame, offset)
   }
 
   /** Writes a request or a response. Returns its progress if it is large. */
@@ -133,6 +133,12 @@ export class Lanes {
     return this.topics.largeFrames > 0
   }
 
+  /** Whether the log entry at this offset, or an earlier one, is still waiting for the window. */
+  holds(offset: number): boolean {
+    const { first } = this.topics
+    return first !== undefined && first.offset <= offset
+  }
+
   /** Whether the topics' lane should get no more frames for now. */
   get isFull(): boolean {
     return this.topics.waitingBytes >= this.limits.waitingBytes
@@ -163,8 +169,8 @@ export class Lanes {
     return isNext && window.hasRoom && frame.length <= 2 * window.pieceBytes
   }
 
-  private enqueue(now: number, lane: Lane, frame: Uint8Array): LargeFrame {
-    const queued = lane.add(frame, ++this.serial, this.isLarge(frame))
+  private enqueue(now: number, lane: Lane, frame: Uint8Array, offset = 0): LargeFrame {
+    const queued = lane.add(frame, ++this.serial, this.isLarge(frame), offset)
     this.advance(now)
     return queued
   }

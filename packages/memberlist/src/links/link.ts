@@ -266,7 +266,7 @@ export class Link {
     this.lastSentAt = now
     this.lastUsedAt = now
     this.givenBytes += frame.length - 4
-    this.lanes.writeInOrder(now, frame)
+    this.lanes.writeInOrder(now, frame, this.cursor - 1)
   }
 
   /**
@@ -412,7 +412,7 @@ export class Link {
    */
   isSilent(now: number): boolean {
     if (this.peer.isPresent || this.isSlow) return this.silentMs(now) >= this.limits.silenceMs
-    return now - this.lastReceivedAt >= 1.5 * this.limits.pingAfterMs
+    return now - Math.max(this.lastReceivedAt, this.wokeAt) >= 1.5 * this.limits.pingAfterMs
   }
 
   /** Shows that we are alive. A peer that may take the link for idle is also made to answer. */

@@ -172,6 +172,7 @@ export class Links {
       // No link will open any more, so fail the requests that are waiting for one.
       else this.requests.lost(peer)
     }
+    this.topics.settle(now)
   }
 
   /** Whether no link is open. After `leave`, this means that nothing is left to send. */

@@ -83,6 +83,7 @@ export class LinkWindow {
 
   /** The size of a part of a frame. */
   get pieceBytes(): number {
+    if (this.isLifted) return this.limits.partBytes
     const share = Math.floor(this.bytes / PIECES_PER_WINDOW)
     return Math.min(Math.max(share, MIN_PIECE_BYTES), this.limits.partBytes)
   }

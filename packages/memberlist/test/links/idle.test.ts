@@ -49,6 +49,16 @@ describe('an idle link', () => {
     }
   })
 
+  it('still brings the response of a peer that is leaving', () => {
+    for (const seed of seeds) {
+      const { network, a } = idle(seed)
+      a.ask('b', 'one')
+      a.misses('b', false)
+      network.run(200)
+      expect(a.answers).toEqual(['one, says b'])
+    }
+  })
+
   it('notices a cut within 30 s', () => {
     const { network, a } = idle()
     network.setCut('a', 'b', true)

@@ -131,6 +131,15 @@ describe('a peer that only trickles loses its link', () => {
 })
 
 describe('a fast line', () => {
+  it('needs nothing more from the publisher once a publish has completed', () => {
+    const { network, a, b, msUntil } = behindLine(1_000_000)
+    a.publish('t', text(60_000))
+    msUntil(() => a.settled.length === 2)
+    a.block(5_000)
+    network.run(100)
+    expect(b.delivered).toHaveLength(2)
+  })
+
   it('lets no request overtake earlier small messages', () => {
     const { network, a, b, msUntil } = behindLine(1_000_000)
     for (let count = 0; count < 100; count++) a.publish('t', text(1_000))

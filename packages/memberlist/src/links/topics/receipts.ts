@@ -77,7 +77,10 @@ export class Receipts {
 
 function wasWrittenTo({ link }: Peer, offset: number): boolean {
   return (
-    link?.hasSubscribed === true && link.cursor > offset && !link.lanes.isBehind && !link.hasBacklog
+    link?.hasSubscribed === true &&
+    link.cursor > offset &&
+    !link.lanes.holds(offset) &&
+    !link.hasBacklog
   )
 }
 
