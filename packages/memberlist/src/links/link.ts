@@ -195,6 +195,7 @@ export class Link {
   private lastResume = 0
   private readonly nextResume: () => number
   private probesSent = 0
+  private probedAt = 0
   private checkpointsSent = 0
   private unacknowledgedBytes = 0
   private isTimed = false
@@ -275,7 +276,13 @@ export class Link {
   probe(now: number): number {
     this.lastSentAt = now
     this.connection.pipe.write(PROBE)
+    this.probedAt = now
     return ++this.probesSent
+  }
+
+  /** Also corrects the round trip of the handshake, during which either process was often busy. */
+  probeAnswered(now: number): void {
+    if (++this.probesAnswered === this.probesSent) this.window.timed(now - this.probedAt)
   }
 
   /**

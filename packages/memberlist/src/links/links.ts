@@ -401,7 +401,7 @@ export class Links {
   private handleProbe(now: number, link: Link, type: 'request' | 'response'): void {
     if (type === 'request') link.answerProbe(now)
     else {
-      link.probesAnswered++
+      link.probeAnswered(now)
       this.confirmed(now, link)
       this.topics.subscriber.announce(now, link)
       this.topics.confirmations.settle(now)

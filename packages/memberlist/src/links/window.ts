@@ -140,6 +140,10 @@ export class LinkWindow {
     this.isLifted = true
   }
 
+  timed(roundTripMs: number): void {
+    this.roundTripMs = Math.min(this.roundTripMs, roundTripMs)
+  }
+
   sent(bytes: number): void {
     this.sentBytes += bytes
   }
@@ -157,7 +161,7 @@ export class LinkWindow {
     const checkpoint = this.checkpoints.at(0)
     if (checkpoint === undefined || checkpoint.number > number) return false
     this.checkpoints.shift()
-    this.roundTripMs = Math.min(this.roundTripMs, now - checkpoint.sentAt)
+    this.timed(now - checkpoint.sentAt)
     if (now - this.sample.since >= this.roundTripMs + SAMPLE_MS) this.nextSample(now)
     const { sample, limits } = this
     sample.bytes += checkpoint.offset - this.confirmedBytes
