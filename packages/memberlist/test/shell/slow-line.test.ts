@@ -40,7 +40,7 @@ function line(kbit, delayMs = 100) {
     const startedAt = Date.now()
     const send = (bytes) =>
       streams.send({ host: '10.0.0.2', port: 1 }, new Uint8Array(bytes), attempt)
-    let outcomes
+    let outcomes: PromiseSettledResult<number>[] | undefined
     void Promise.allSettled(
       sizes.map((bytes) => send(bytes).then(() => Date.now() - startedAt)),
     ).then((all) => (outcomes = all))

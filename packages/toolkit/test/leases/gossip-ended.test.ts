@@ -1,9 +1,9 @@
 // @module-tag simulation
-import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { beforeEach, describe, expect, it, type MockInstance, vi } from 'vitest'
 import { VirtualRuntime } from '../../src/runtime/virtual/runtime.ts'
 import { anHour, codesOf, deploy, deployWithCoordinator, Runs, untilAborted } from './support.ts'
 
-let starts
+let starts: MockInstance
 beforeEach(() => {
   starts = vi.spyOn(VirtualRuntime.prototype, 'startMember')
   return () => starts.mockRestore()
