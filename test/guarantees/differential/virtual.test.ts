@@ -26,7 +26,11 @@ const HOSTS = {
     patienceMs: 1_000,
   },
   'still joining': {
-    atStart: ({ node }) => node.use(Joining).waitForCopy(() => 0),
+    atStart: ({ node }) =>
+      node.use(Joining).waitForCopy(
+        () => 0,
+        () => [],
+      ),
     status: 'joining',
   },
   stopping: { enter: ({ node }) => node.drain(0), status: 'leaving' },

@@ -67,7 +67,10 @@ describe("the handover of a leaving process's state", () => {
     const { world, all } = await deploy(3)
     const [oldest, middle, youngest] = all
     const newcomer = world.start()
-    newcomer.node.use(Joining).waitForCopy(() => 0)
+    newcomer.node.use(Joining).waitForCopy(
+      () => 0,
+      () => [],
+    )
     await world.advance(5_000)
     const { view } = oldest.node
     expect(view.successors()).toEqual(namesOf([youngest, middle, oldest, newcomer]))
