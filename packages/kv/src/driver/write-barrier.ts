@@ -1,4 +1,5 @@
 import { kvLimits } from '../limits.ts'
+import { STALL_MS } from '../replica/core.ts'
 import { GROUPS, LEAVES_OF_GROUP } from '../replica/hash-tree.ts'
 import type { Write } from '../replica/write.ts'
 import type { ReplicaDriver } from './replica-driver.ts'
@@ -126,7 +127,7 @@ class WriteReceipts {
         resolve(isConfirmed)
       }
       const done = (): void => end(true)
-      const leftMs = (): number => Math.max(0, this.progressAt + timeoutMs - clock.now())
+      const leftMs = (): number => Math.max(0, this.movedAt + timeoutMs - clock.now())
       // The check is deferred by one turn: if the event loop was blocked, the confirmation may
       // already be waiting in a socket.
       const arm = (): (() => void) => clock.after(leftMs(), () => clock.defer(check), true)
@@ -148,6 +149,16 @@ class WriteReceipts {
     for (const digest of digests) window.delete(digest)
     if (window.size < before) this.progressAt = this.driver.runtime.clock.now()
     if (window.size === 0) this.wake?.()
+  }
+
+  /**
+   * When the transfer last made progress. Our announcements wait in the link behind the writes, so
+   * the link's progress counts too. That may be other traffic, and so it counts only for a while.
+   */
+  private get movedAt(): number {
+    const { driver, progressAt } = this
+    const linkMovedAt = driver.runtime.clock.now() - driver.stalledMs(this.member)
+    return Math.max(progressAt, Math.min(linkMovedAt, progressAt + STALL_MS))
   }
 
   private async run(): Promise<void> {
