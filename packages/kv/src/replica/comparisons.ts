@@ -1,5 +1,5 @@
 import { kvLimits } from '../limits.ts'
-import { type MessageOf, type Responder, WANTS_EVIDENCE } from '../wire/message.ts'
+import { type MessageOf, type Responder, WANTS_COPIED, WANTS_EVIDENCE } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
@@ -72,6 +72,8 @@ interface Comparison {
   readonly self: Origin
   readonly oldPushes: number
   readonly undone: number
+  /** The lost sources whose keys the peer had copied. */
+  replaces: readonly string[]
   taken: number
   isWhole: boolean
 }
@@ -139,7 +141,7 @@ export class Comparisons {
     const wantsHistory = this.wantsHistory || !peer.isCaughtUpWith || peer.reported.size > 0
     const pending: MessageOf<'compare'> = {
       type: 'compare',
-      request: ++this.requests,
+      request: ++this.requests + (core.sources.hasLost ? WANTS_COPIED : 0),
       wantsHistory: wantsHistory && !wantsAll,
       sums: core.state.entries.groupSums(),
     }
@@ -161,6 +163,7 @@ export class Comparisons {
       self: core.state.self,
       oldPushes: this.inbox.oldPushes,
       undone: core.state.ownWrites.undone,
+      replaces: [],
       taken: 0,
       isWhole: true,
     }
@@ -204,6 +207,7 @@ export class Comparisons {
     if (current.pending.type !== 'compare') return
     this.silent.delete(peer)
     current.evidence = answer.evidence
+    current.replaces = this.core.sources.coveredBy(answer.copied)
     peer.isOlderRelease = answer.evidence === undefined
     if (current.pending.wantsHistory) {
       current.history = new ReplicaHistory()
@@ -338,7 +342,9 @@ export class Comparisons {
     if (current.leaves.length === 0) {
       this.end(current, current.isWhole)
       this.adoptHistory(current)
-      if (current.isWhole) this.core.sources.caughtUp(current.peer, current.evidence?.originId)
+      if (!current.isWhole) return
+      for (const name of current.replaces) this.core.sources.dismiss(name)
+      this.core.sources.caughtUp(current.peer, current.evidence?.originId)
       return
     }
     const { entries, isFull, room: free } = this.core.state

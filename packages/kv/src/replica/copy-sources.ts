@@ -1,13 +1,24 @@
 import type { ReplicaHistory } from './history.ts'
-import type { ReplicaPeer } from './peers.ts'
+import type { Peers, ReplicaPeer } from './peers.ts'
 import type { ReplicaState } from './state.ts'
 import type { Write } from './write.ts'
 
 /** The maximum number of lost sources that are remembered. Later ones are ignored. */
 const MAX_LOST = 16
+/** The maximum number of copied members that are remembered. The most recently seen ones stay. */
+const MAX_COPIED = 256
+/** A peer that had not caught up with a source for this long may have been cut off from it. */
+const MAX_LAG_MS = 10_000
+
+interface CopiedMember {
+  readonly name: string
+  readonly firstMs: number
+  readonly lastMs: number
+}
 
 /** What a peer has shown of its entries, before we had copied them all. */
 interface Offer {
+  readonly receivedAt: number
   /** The id of the peer's process. Undefined if the peer runs 0.6 or earlier. */
   readonly originId: string | undefined
   /** The writes that the peer had received. */
@@ -29,14 +40,25 @@ interface LostSource {
  * Remembers the members that went away before we had copied their keys. Catching up with the other
  * peers does not prove that we have those keys, because those peers may have been copying from the
  * same member. So we keep what the member has offered, and check whether that has arrived.
+ *
+ * In a busy store, some of the offer never arrives, because writes are replaced and tombstones end.
+ * So it is also enough to catch up with a peer that reports having copied that member.
  */
 export class CopySources {
   private readonly state: ReplicaState
   private readonly offers = new WeakMap<ReplicaPeer, Offer>()
   private readonly lost = new Map<string, LostSource>()
+  /** When we first and last caught up with each member, including members that have gone. */
+  private readonly copiedAt = new Map<string, { first: number; last: number }>()
+  private readonly now: () => number
 
-  constructor(state: ReplicaState) {
+  constructor(state: ReplicaState, now: () => number) {
     this.state = state
+    this.now = now
+  }
+
+  get hasLost(): boolean {
+    return this.lost.size > 0
   }
 
   get lostNames(): string[] {
@@ -54,13 +76,16 @@ export class CopySources {
   }
 
   /** Records the peer's first answer in a comparison. */
-  offered(peer: ReplicaPeer, { originId, history, leaves }: Omit<Offer, 'announced'>): void {
+  offered(
+    peer: ReplicaPeer,
+    { originId, history, leaves }: Omit<Offer, 'announced' | 'receivedAt'>,
+  ): void {
     if (peer.isCopied) return
     const before = this.offers.get(peer)
     // A member can restart, and lose its keys, before gossip notices that it was gone.
     if (before !== undefined && before.originId !== originId) this.interrupted(peer)
     const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
-    this.offers.set(peer, { originId, history, leaves, announced })
+    this.offers.set(peer, { originId, history, leaves, announced, receivedAt: this.now() })
   }
 
   /** Records that these leaves have arrived. They may become empty later, when tombstones end. */
@@ -91,6 +116,7 @@ export class CopySources {
    */
   caughtUp(peer: ReplicaPeer, originId?: string): void {
     this.offers.delete(peer)
+    this.noteCopied(peer.name)
     for (const [name, { offer, tried }] of this.lost) {
       // New writes fill empty leaves too, and would in time hide the loss. So the leaves count only
       // once for each peer, right after we have copied that peer.
@@ -104,9 +130,39 @@ export class CopySources {
     }
   }
 
-  /** Gives up on the keys of a lost source. Returns whether we were waiting for them. */
+  /** Lists the members that we have copied, except those that have returned with keys that we lack. */
+  copied(peers: Peers): CopiedMember[] {
+    const age = (at: number): number => Math.max(0, Math.floor(this.now() - at))
+    return [...this.copiedAt]
+      .filter(([name]) => !this.lost.has(name) && peers.get(name)?.isCopied !== false)
+      .map(([name, { first, last }]) => ({ name, firstMs: age(first), lastMs: age(last) }))
+  }
+
+  /**
+   * Returns the lost sources that a peer was in step with when they made their offer. A later copy
+   * proves nothing, because the source may have restarted without its keys.
+   */
+  coveredBy(copied: readonly CopiedMember[] = []): string[] {
+    return copied.flatMap(({ name, firstMs, lastMs }) => {
+      const offer = this.lost.get(name)?.offer
+      if (offer === undefined || !this.hasNewestWrite(offer)) return []
+      const offerMs = this.now() - offer.receivedAt
+      return firstMs > offerMs && lastMs < offerMs + MAX_LAG_MS ? name : []
+    })
+  }
+
+  /** Stops waiting for the keys of a lost source. Returns whether we were waiting for them. */
   dismiss(name: string): boolean {
     return this.lost.delete(name)
+  }
+
+  private noteCopied(name: string): void {
+    const { copiedAt } = this
+    const last = this.now()
+    const first = copiedAt.get(name)?.first ?? last
+    copiedAt.delete(name)
+    const [oldest] = copiedAt.set(name, { first, last }).keys()
+    if (copiedAt.size > MAX_COPIED) copiedAt.delete(oldest)
   }
 
   /**
@@ -116,6 +172,13 @@ export class CopySources {
   private hasReceived({ history }: Offer): boolean {
     if (history === undefined || history.isFull) return false
     return this.state.history.countMissed(history, new Map(), []) === 0
+  }
+
+  /** Whether the source's own newest write, or a later one, left the source before it went away. */
+  private hasNewestWrite({ originId, history }: Offer): boolean {
+    const newestIn = (each: ReplicaHistory): number =>
+      each.list().find((origin) => origin.originId === originId)?.numbers.highest ?? 0
+    return history !== undefined && newestIn(this.state.history) >= newestIn(history)
   }
 
   private hasFilled({ leaves, announced }: Offer): boolean {

@@ -58,7 +58,7 @@ export class ReplicaCore {
     this.effects = effects
     this.random = random
     this.clock = new Clock(settings.maxSkewMs)
-    this.sources = new CopySources(state)
+    this.sources = new CopySources(state, () => this.at.now)
   }
 
   get time(): number {

@@ -1,5 +1,11 @@
 import { kvLimits } from '../limits.ts'
-import { type KvMessage, type MessageOf, type Responder, WANTS_EVIDENCE } from '../wire/message.ts'
+import {
+  type KvMessage,
+  type MessageOf,
+  type Responder,
+  WANTS_COPIED,
+  WANTS_EVIDENCE,
+} from '../wire/message.ts'
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
 import type { AnswerSize } from './answer-size.ts'
 import type { Batches } from './batches.ts'
@@ -96,7 +102,8 @@ export class ReplicaResponder {
     const seen = wantsHistory ? history.list() : []
     const responder = this.evidence(request)
     const evidence = responder && { ...responder, writes: this.firstWrites(sums) }
-    return { type: 'differences', request, groups, history: seen, evidence }
+    const copied = request >= WANTS_COPIED ? this.core.sources.copied(this.core.peers) : undefined
+    return { type: 'differences', request, groups, history: seen, evidence, copied }
   }
 
   /**

@@ -23,6 +23,8 @@ const VERSION = 1
  * `evidence` in its answer.
  */
 export const WANTS_EVIDENCE = 2 ** 41
+/** Adding this to the number of a `compare` also asks for `copied`. Releases up to 0.10 ignore that. */
+export const WANTS_COPIED = 2 ** 42
 
 const numbers = list(uint())
 
@@ -81,6 +83,10 @@ const bodies = {
      * writes at once for each hash tree group that is empty at the requester.
      */
     evidence: optional(record({ ...responder, writes })),
+    /** The members that the responder has copied, and how long ago it first and last caught up. */
+    copied: optional(
+      list(record({ name: text(kvLimits.nameBytes), firstMs: uint(), lastMs: uint() }), 3),
+    ),
   }),
   /**
    * Asks for the writes that the sender lacks in some leaves of the hash tree. For each leaf, it

@@ -133,3 +133,65 @@ it('a leaf that was fetched from a lost source, and has become empty since, is n
   world.run(5_000)
   expect(node.replica.sources.lostNames).toEqual([])
 })
+
+it('a peer that had copied a lost source replaces it, even if a tombstone has ended meanwhile', () => {
+  const { world, source, newcomers, held } = scene(1, { holders: 2 })
+  const [[node], other] = [newcomers, world.nodes[1]]
+  // The last leaf is copied last.
+  const key = keysOf(2, 60_000).find((each) => leafOf(each) === 4_095)
+  source.write(key, undefined)
+  world.run(500)
+  other.pausedUntil = world.now + 2_000
+  for (let count = 0; count < 2; count++) source.write('1/0', new Uint8Array(1))
+  node.restart()
+  while (held(node) < 2) world.run(1)
+  source.crash()
+  const { state } = other.replica
+  state.drop(state.entries.get(key))
+  world.run(15_000)
+  expect(node.replica.sources.lostNames).toEqual([])
+})
+
+it('a peer that has copied a lost source only after its empty restart does not replace it', () => {
+  const { world, source, newcomers, held } = scene(1)
+  const [node, later] = newcomers
+  node.restart()
+  while (held(node) === 0) world.run(1)
+  source.crash()
+  world.run(2_000)
+  source.disk.entries.clear()
+  source.disk.meta.clear()
+  source.replica = source.open()
+  source.start()
+  later.restart()
+  world.run(20_000)
+  expect(node.replica.sources.lostNames).toEqual([source.name])
+})
+
+it.each([
+  ['for a moment', 100, false],
+  ['for long, although a later write has arrived', 12_000, true],
+])('a peer that was cut off from a lost source %s does not replace it', (_, cutMs, writesAgain) => {
+  const { world, source, newcomers, held } = scene(1, { holders: 2 })
+  const [node] = newcomers
+  world.partition((index) => Number(index === 1))
+  source.write(
+    keysOf(2, 60_000).find((each) => leafOf(each) === 4_095),
+    new Uint8Array(1),
+  )
+  world.run(cutMs)
+  node.restart()
+  while (held(node) === 0) world.run(1)
+  if (writesAgain) source.write('later', new Uint8Array(1))
+  world.run(40)
+  source.crash()
+  world.run(1_000)
+  world.heal()
+  for (const [one, other] of [
+    [node, world.nodes[1]],
+    [world.nodes[1], node],
+  ])
+    one.replica.memberUp(one.instant, other.name)
+  world.run(20_000)
+  expect(node.replica.sources.lostNames).toEqual([source.name])
+})
