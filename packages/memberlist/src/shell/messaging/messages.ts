@@ -67,23 +67,22 @@ export class Messages {
   }
 
   /** @throws MemberlistError as `Memberlist.sendReliable` */
-  send(
+  async send(
     to: Endpoint | NodeRecord,
     given: Uint8Array,
     signal: AbortSignal | undefined,
   ): Promise<void> {
     // Copy the message, because the caller may reuse its buffer while we wait for a connection.
-    return this.node.unfinished.messages.track(this.deliver(to, new Uint8Array(given), signal))
-  }
-
-  private async deliver(
-    to: Endpoint | NodeRecord,
-    bytes: Uint8Array,
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
-    const hasLink = 'name' in to && this.links?.mayDeliver(to.name.text) === true
-    const isSent = hasLink && (await this.sendByLink(to.name.text, bytes, signal))
-    if (!isSent) await this.node.exchanges.sendUserMessage(to, bytes, signal)
+    const bytes = new Uint8Array(given)
+    const { messages } = this.node.unfinished
+    const generation = messages.begin()
+    try {
+      const hasLink = 'name' in to && this.links?.mayDeliver(to.name.text) === true
+      const isSent = hasLink && (await this.sendByLink(to.name.text, bytes, signal))
+      if (!isSent) await this.node.exchanges.sendUserMessage(to, bytes, signal)
+    } finally {
+      messages.end(generation)
+    }
   }
 
   /**

@@ -1,23 +1,42 @@
-/** Tracks work in progress, so that a graceful stop can wait for it. */
-export class Unfinished {
-  private readonly promises = new Set<Promise<unknown>>()
+/** The work that has begun between two calls of `settled`. */
+interface Generation {
+  running: number
+  onEnded?: () => void
+}
 
-  get size(): number {
-    return this.promises.size
+/**
+ * Tracks work in progress, so that a graceful stop can wait for it. It only counts, because keeping
+ * a promise for each message would slow down a burst.
+ */
+export class Unfinished {
+  size = 0
+  private current: Generation = { running: 0 }
+  private earlier = Promise.resolve()
+
+  /** Counts one piece of work, until the result is passed to `end`. */
+  begin(): Generation {
+    this.size++
+    this.current.running++
+    return this.current
   }
 
-  async track<Result>(work: Promise<Result>): Promise<Result> {
-    this.promises.add(work)
-    try {
-      return await work
-    } finally {
-      this.promises.delete(work)
-    }
+  end(generation: Generation): void {
+    this.size--
+    if (--generation.running === 0) generation.onEnded?.()
+  }
+
+  track<Result>(work: Promise<Result>): Promise<Result> {
+    const generation = this.begin()
+    return work.finally(() => this.end(generation))
   }
 
   /** Resolves when the work that is in progress now has ended. Later work is not awaited. */
-  settled(): Promise<unknown> {
-    return Promise.allSettled(this.promises)
+  settled(): Promise<void> {
+    const { current, earlier } = this
+    if (current.running === 0) return earlier
+    this.current = { running: 0 }
+    this.earlier = new Promise((resolve) => (current.onEnded = () => resolve(earlier)))
+    return this.earlier
   }
 }
 
