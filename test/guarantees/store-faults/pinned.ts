@@ -102,7 +102,7 @@ export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
   'unread clock': plan([
     stop(b), wait(8_000), { do: 'start', member: b, version: 'today', disk: 'own', isNoticed: false, diesAt: [] },
     put(a, 'k0', 2_000), wait(2_500), clock(b, -20_000), put(b),
-  ], { seed: 7 }),
+  ], { seed: 8 }),
   'new history': plan([
     stop(b), remove(a), put(a, 'k1', 30 * DAY_MS), skip(),
     clock(a, 365 * DAY_MS), skip(70_000), clock(a, 0), wait(),
