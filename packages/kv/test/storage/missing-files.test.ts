@@ -101,7 +101,7 @@ describe('A running storage', { timeout: 60_000 }, () => {
   test('is not repaired by a restart that runs out of file descriptors', async () => {
     const { readFile } = promises
     vi.spyOn(promises, 'readFile').mockImplementation((path, ...rest) =>
-      String(path).endsWith('.log')
+      typeof path === 'string' && path.endsWith('.log')
         ? Promise.reject(new Error('EMFILE: too many open files'))
         : readFile(path, ...rest),
     )

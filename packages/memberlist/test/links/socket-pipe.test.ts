@@ -65,7 +65,7 @@ describe('an encrypted pipe whose records are limited', () => {
     const write = (bytes, _encoding, done) => {
       sizes.push(bytes.length)
       active += turnMs
-      setImmediate(done)
+      setImmediate(() => done())
     }
     const pipe = new SocketPipe(new Writable({ write }), '', 'name')
     pipe.limitRecords(2_000)

@@ -166,7 +166,7 @@ describe('a request', () => {
     const held = hold(b.links)
     const result = codeOf(a.links.request('b', 'held'))
     const { reply } = await held
-    setTimeout(reply, 500, 'late')
+    setTimeout(() => reply('late'), 500)
     await b.list.close()
     expect(await result).toBe('late')
   })

@@ -24,7 +24,7 @@ function line(kbit, delayMs = 100) {
     for (const each of open) {
       credit -= Math.min(share, each.left)
       each.left -= share
-      if (each.left <= 0) setTimeout(each.resolve, delayMs)
+      if (each.left <= 0) setTimeout(() => each.resolve(), delayMs)
       else if (Date.now() >= each.closesAt) each.reject(new Error('Too slow'))
       else continue
       open.delete(each)
