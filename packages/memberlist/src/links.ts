@@ -8,6 +8,7 @@ export type {
   IncomingRequest,
   OutgoingRequest,
   OutgoingResponse,
+  Priority,
   RequestResult,
 } from './links/requests/types.ts'
 export type {

@@ -9,8 +9,8 @@ it.for([2, 5])('bulk data on slow lines breaks no guarantee with seed %i', async
   expect(await violationsOf(seed)).toEqual([])
 })
 
-// Only renewals overtake writes to maps, so the search reports the waits of other calls.
-it('a burst of writes to a map on a slow line delays claims and locks, but loses no lease or key', async () => {
-  const isWait = (text) => /^waits: .* took \d+ ms|^locks: p\d has waited/.test(text)
+// A lock's messages follow earlier writes to maps, so the search reports the waits for locks.
+it('a burst of writes to a map on a slow line delays only locks, and loses no lease or key', async () => {
+  const isWait = (text) => /^waits: a free lock .* took \d+ ms|^locks: p\d has waited/.test(text)
   expect((await violationsOf(4)).filter((text) => !isWait(text))).toEqual([])
 })

@@ -36,9 +36,10 @@ const SPARE_BYTES = 1_024
 /**
  * Multiplexes frames on a connection, within the link's window. Frames that do not fit wait in
  * lanes, which take turns to send a piece: one lane for topics, one for small requests and
- * responses, and the others for large ones.
+ * responses, one for unordered messages, and the others for large ones.
  *
- * - Nothing overtakes a small request or response, since that may carry the writes to a map.
+ * - Unordered messages overtake any other frame.
+ * - Nothing else overtakes a small request or response, since that may carry the writes to a map.
  * - Topic frames keep their order. Other frames overtake a small one only on a slow line.
  * - Any frame of another lane may overtake a large frame.
  */
@@ -47,6 +48,8 @@ export class Lanes {
   private readonly topics: Lane
   private readonly small: Lane
   private readonly large: readonly Lane[]
+  /** Its frames are never split into parts, so the peer need not know this lane. */
+  private readonly unordered = new Lane(-1)
   private readonly link: LaneOwner
   private readonly pipe: Pipe
   private readonly limits: LinkLimits
@@ -58,10 +61,14 @@ export class Lanes {
     this.link = link
     this.pipe = link.connection.pipe
     this.limits = limits
-    this.all = Array.from({ length: laneCount(link.version, limits) }, (_, id) => new Lane(id))
-    this.topics = this.all[0]
-    this.large = this.all.slice(1, -1)
-    this.small = this.all[this.all.length - 1]
+    const numbered = Array.from(
+      { length: laneCount(link.version, limits) },
+      (_, id) => new Lane(id),
+    )
+    this.topics = numbered[0]
+    this.large = numbered.slice(1, -1)
+    this.small = numbered[numbered.length - 1]
+    this.all = [...numbered, this.unordered]
   }
 
   /** Writes a frame of a topic, in order with all earlier topic frames. */
@@ -86,6 +93,12 @@ export class Lanes {
     return undefined
   }
 
+  /** Writes a small frame that need not follow the other lanes' frames. Drops it if too many wait. */
+  writeUnordered(now: number, frame: Uint8Array): void {
+    const { unordered } = this
+    if (unordered.waitingBytes <= this.limits.inFlightBytes) this.enqueue(now, unordered, frame)
+  }
+
   /** Stops sending a frame that is not complete yet. */
   cancel(now: number, large: LargeFrame): void {
     for (const lane of this.large) {
@@ -101,7 +114,7 @@ export class Lanes {
    */
   taken(now: number, id: number, bytes: number): boolean {
     const lane = this.all.at(id)
-    if (lane === undefined || bytes > lane.untakenBytes) return false
+    if (lane === undefined || lane === this.unordered || bytes > lane.untakenBytes) return false
     lane.untakenBytes -= bytes
     this.advance(now)
     return true
@@ -114,12 +127,13 @@ export class Lanes {
     for (let skipped = 0; skipped < all.length && window.hasRoom; skipped++) {
       const lane = all[this.turn]
       this.turn = (this.turn + 1) % all.length
+      const partBytes = lane === this.unordered ? Number.POSITIVE_INFINITY : window.pieceBytes
       // Small frames go on until they add up to a piece, so that each lane gets an equal share.
       for (
         let left = window.pieceBytes;
         left > 0 && lane.first && this.maySend(lane, lane.first);
       ) {
-        const bytes = lane.take(lane.first, window.pieceBytes)
+        const bytes = lane.take(lane.first, partBytes)
         this.emit(now, bytes)
         left -= bytes.length
         this.spareBytes = SPARE_BYTES
@@ -146,7 +160,7 @@ export class Lanes {
 
   /** The bytes that are queued in all lanes. */
   get queuedBytes(): number {
-    return this.topics.waitingBytes + this.small.waitingBytes + this.waitingBytes
+    return this.all.reduce((sum, lane) => sum + lane.waitingBytes, 0)
   }
 
   /** The bytes that are queued in all lanes and in the socket. */
@@ -176,6 +190,7 @@ export class Lanes {
   }
 
   private maySend(lane: Lane, { serial, isLarge, rest, sentBytes }: QueuedFrame): boolean {
+    if (lane === this.unordered) return true
     if (sentBytes === 0 && !this.isInOrder(serial)) return false
     if (!isLarge) return true
     const { window, version } = this.link

@@ -243,12 +243,14 @@ export class Link {
     return undefined
   }
 
-  /** Sends a small encoded frame ahead of the lanes, unless the peer has stopped reading. */
-  sendUrgent(now: number, frame: Uint8Array): void {
+  /** Sends a small encoded frame ahead of the waiting data, unless the peer has stopped reading. */
+  sendAhead(now: number, frame: Uint8Array, isUrgent: boolean): void {
     this.lastSentAt = now
     this.lastUsedAt = now
     const { pipe } = this.connection
-    if (pipe.waitingBytes <= this.limits.inFlightBytes) pipe.write(frame)
+    if (pipe.waitingBytes > this.limits.inFlightBytes) return
+    if (isUrgent) pipe.write(frame)
+    else this.lanes.writeUnordered(now, frame)
   }
 
   /** Like `send`, for a batch of requests or responses that is already encoded. */

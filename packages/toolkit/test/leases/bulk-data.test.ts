@@ -37,4 +37,18 @@ describe.each([
     for (const { cluster } of others) received += cluster.map('m').size
     expect(received).toBe(2 * count)
   })
+
+  it.each([
+    ['the leader', 0],
+    ['another process', 2],
+  ])('lets every process win a claim during its map writes, if it is %s', async (_role, at) => {
+    const { world, all } = await deploy(3)
+    world.network.throttle(all[at].machine.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
+    for (let index = 0; index < count; index++) void senders['map writes'](all[at].cluster, index)
+    void all[at].cluster.topic('t').publish('written')
+    await world.advance(4_000)
+    const options = { ttlMs: 60_000, timeoutMs: 4_000 }
+    const claims = all.map(({ cluster, name }) => cluster.claim(name, options))
+    expect(await world.during(Promise.all(claims))).toEqual([true, true, true])
+  })
 })

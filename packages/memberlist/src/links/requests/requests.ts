@@ -15,6 +15,7 @@ import {
   ONE_WAY_ID,
   type OutgoingRequest,
   type OutgoingResponse,
+  type Priority,
 } from './types.ts'
 
 export interface RequestEffects extends ResponderEffects {
@@ -70,8 +71,6 @@ export class LinkRequests {
    * Sends a request that gets no response. It is dropped if the member is gone, or if no link opens
    * within `oneWayMs`. It is also dropped if too many requests are pending, or if the link has more
    * than `inFlightBytes` of unsent data.
-   * @param isUrgent whether the message, which must be small, overtakes the data that is waiting for
-   * the link's window
    * @throws MemberlistError ERR_TOO_LARGE
    */
   send(
@@ -79,7 +78,7 @@ export class LinkRequests {
     name: string,
     handler: string,
     { form, data }: OutgoingContent,
-    isUrgent = false,
+    priority: Priority = 'ordered',
   ): void {
     const { limits } = this
     const request = {
@@ -94,9 +93,10 @@ export class LinkRequests {
     checkRequest(request, limits)
     const peer = this.reachable(name)
     const link = peer?.link
-    if (isUrgent && link !== undefined && link.version >= 3) {
+    if (priority !== 'ordered' && link !== undefined && link.version >= 3) {
       this.flush(now)
-      link.sendUrgent(now, encodeRequests([{ id: ONE_WAY_ID, body: request }]))
+      const frame = encodeRequests([{ id: ONE_WAY_ID, body: request }])
+      link.sendAhead(now, frame, priority === 'urgent')
       return
     }
     if (peer === undefined || (link?.lanes.unsentBytes ?? 0) > limits.inFlightBytes) return

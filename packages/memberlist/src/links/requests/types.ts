@@ -74,3 +74,12 @@ export type RequestResult =
   | { readonly outcome: 'unsent' }
   /** No response came in time. Unless the request was never sent, the handler may have run. */
   | { readonly outcome: 'late'; readonly isUnsent: boolean }
+
+/**
+ * How a one-way message treats the data that is waiting for the link's window. Only an `ordered`
+ * message may be large.
+ * - `ordered`: it stays behind earlier requests.
+ * - `unordered`: it takes turns with that data.
+ * - `urgent`: it ignores the window, so such messages must be few.
+ */
+export type Priority = 'ordered' | 'unordered' | 'urgent'

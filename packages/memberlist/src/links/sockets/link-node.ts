@@ -7,7 +7,12 @@ import { linkLimits } from '../limits.ts'
 import type { Connection, DialAttempt, LinkState } from '../link.ts'
 import { Links } from '../links.ts'
 import type { ResponderEffects } from '../requests/responder.ts'
-import type { IncomingRequest, OutgoingRequest, OutgoingResponse } from '../requests/types.ts'
+import type {
+  IncomingRequest,
+  OutgoingRequest,
+  OutgoingResponse,
+  Priority,
+} from '../requests/types.ts'
 import type { SubscriberEffects } from '../topics/subscriber.ts'
 import type { Publication } from '../topics/topic.ts'
 import type { LinkEnvironment, LinkPipe, LinkSockets } from './environment.ts'
@@ -300,8 +305,8 @@ export class LinkNode {
   }
 
   /** Sends a one-way message. @throws MemberlistError ERR_TOO_LARGE */
-  send(name: string, handler: string, content: OutgoingContent, isUrgent = false): void {
-    this.links.requests.send(this.clock.now(), name, handler, content, isUrgent)
+  send(name: string, handler: string, content: OutgoingContent, priority?: Priority): void {
+    this.links.requests.send(this.clock.now(), name, handler, content, priority)
   }
 
   /** A cheaper form of `send` for bytes. Returns false if the caller has to use `send` instead. */

@@ -1,3 +1,4 @@
+import type { Priority } from '@hearsay/memberlist/links'
 import { list, optional, text, tuple } from '../../common/shapes.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { decodeLockFrame, encodeLockFrame } from './lock-frames.ts'
@@ -26,11 +27,19 @@ const PER_ENVELOPE = 200
 const LONG_PAGE_CLAIMS = 50
 
 /**
- * Whether the message keeps leases alive, and so must not wait behind bulk data. The vote tolerates
- * any order. All other messages stay in line, so that a release follows what the holder has sent.
+ * The messages that must not wait behind bulk data: a late renewal costs a lease, and a late claim
+ * skips a job. The vote tolerates any order. All other messages stay in line, so that a release and
+ * the next grant follow what the holder has sent.
  */
-const isUrgent = ({ type }: Message): boolean =>
-  type === 'renew' || type === 'renewed' || type === 'news'
+const PRIORITIES: Partial<Record<Message['type'], Priority>> = {
+  renew: 'urgent',
+  renewed: 'urgent',
+  news: 'urgent',
+  claim: 'unordered',
+  decision: 'unordered',
+  full: 'unordered',
+}
+const priorityOf = ({ type }: Message): Priority => PRIORITIES[type] ?? 'ordered'
 
 const pageId = (to: string, { after }: Body<'page'>): string => `${after} ${to}`
 
@@ -101,7 +110,7 @@ export class Mailbox {
     for (const [to, messages] of outgoing) {
       for (let first = 0, end = 1; end <= messages.length; end++) {
         const isLast = end === messages.length || end - first === PER_ENVELOPE
-        if (!isLast && isUrgent(messages[end]) === isUrgent(messages[first])) continue
+        if (!isLast && priorityOf(messages[end]) === priorityOf(messages[first])) continue
         this.post(self, to, messages.slice(first, end))
         first = end
       }
@@ -135,6 +144,8 @@ export class Mailbox {
   }
 
   private send(name: string, envelope: Envelope): void {
-    this.node.requests.send(name, MESSAGES, envelope, envelope[2].every(isUrgent))
+    // An envelope that we relay for an older release may mix priorities.
+    const [priority, other] = new Set(envelope[2].map(priorityOf))
+    this.node.requests.send(name, MESSAGES, envelope, other === undefined ? priority : 'ordered')
   }
 }

@@ -5,6 +5,7 @@ import type {
   LinkNode,
   OutgoingRequest,
   OutgoingResponse,
+  Priority,
   RequestResult,
 } from '@hearsay/memberlist/links'
 import { asReceived, encodeContent } from '../../codec/content.ts'
@@ -208,14 +209,14 @@ export class Requests {
    * Sends a one-way message to a handler: at most once, and in order with other small messages and
    * requests to that member. The message is dropped if no link to the member opens within a second,
    * or if the link is overloaded.
-   * @param isUrgent whether this small message may overtake earlier messages and writes to maps
+   * @param priority unless it is `ordered`, the message may overtake earlier messages and writes to maps
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE
    */
-  send(member: string, handler: string, value: unknown, isUrgent = false): void {
+  send(member: string, handler: string, value: unknown, priority: Priority = 'ordered'): void {
     const content = encodeContent(value)
     if (member !== this.host.self()) {
-      if (!isUrgent) this.sendWrites(member, handler)
-      this.host.links()?.send(member, handler, content, isUrgent)
+      if (priority === 'ordered') this.sendWrites(member, handler)
+      this.host.links()?.send(member, handler, content, priority)
     } else {
       const caller = new Caller(member, undefined, Number.POSITIVE_INFINITY)
       void Promise.resolve().then(() => this.run(handler, undefined, asReceived(content), caller))
