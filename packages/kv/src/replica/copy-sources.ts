@@ -48,7 +48,7 @@ export class CopySources {
   private readonly state: ReplicaState
   private readonly offers = new WeakMap<ReplicaPeer, Offer>()
   private readonly lost = new Map<string, LostSource>()
-  /** When we first and last caught up with each member, including members that have gone. */
+  /** The latest period in which we kept up with each member, including members that have gone. */
   private readonly copiedAt = new Map<string, { first: number; last: number }>()
   private readonly now: () => number
 
@@ -116,7 +116,7 @@ export class CopySources {
    */
   caughtUp(peer: ReplicaPeer, originId?: string): void {
     this.offers.delete(peer)
-    this.noteCopied(peer.name)
+    if (peer.sum !== 0) this.noteCopied(peer.name)
     for (const [name, { offer, tried }] of this.lost) {
       // New writes fill empty leaves too, and would in time hide the loss. So the leaves count only
       // once for each peer, right after we have copied that peer.
@@ -132,9 +132,11 @@ export class CopySources {
 
   /** Lists the members that we have copied, except those that have returned with keys that we lack. */
   copied(peers: Peers): CopiedMember[] {
+    // The keys that we lack may have reached those members since we copied them.
+    if (this.hasLost) return []
     const age = (at: number): number => Math.max(0, Math.floor(this.now() - at))
     return [...this.copiedAt]
-      .filter(([name]) => !this.lost.has(name) && peers.get(name)?.isCopied !== false)
+      .filter(([name]) => peers.get(name)?.isCopied !== false)
       .map(([name, { first, last }]) => ({ name, firstMs: age(first), lastMs: age(last) }))
   }
 
@@ -159,7 +161,9 @@ export class CopySources {
   private noteCopied(name: string): void {
     const { copiedAt } = this
     const last = this.now()
-    const first = copiedAt.get(name)?.first ?? last
+    const before = copiedAt.get(name)
+    // During a long gap, the member may have got keys, and lost them again in a restart.
+    const first = before !== undefined && last - before.last <= MAX_LAG_MS ? before.first : last
     copiedAt.delete(name)
     const [oldest] = copiedAt.set(name, { first, last }).keys()
     if (copiedAt.size > MAX_COPIED) copiedAt.delete(oldest)
