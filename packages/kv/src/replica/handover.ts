@@ -7,7 +7,8 @@ import type { Write } from './write.ts'
 
 /**
  * A peer answers nothing until it has stored what it has received, and the link cannot see that
- * progress. So a handover with a large value waits this long for an answer, instead of `STALL_MS`.
+ * progress. The peer may also be fetching the value from a third member. So a handover with a large
+ * value waits this long, instead of `STALL_MS`.
  */
 const STORING_MS = 22_000
 /**
@@ -102,8 +103,8 @@ export class ReplicaHandover {
   }
 
   private hasStalled(idleMs: number): boolean {
-    if (this.idlePolls >= IDLE_POLLS) return idleMs > STALL_MS
-    return idleMs > this.stallTimeoutMs && !this.core.mayBeUnderWay(this.peer.name, this.progressAt)
+    if (idleMs <= this.stallTimeoutMs) return false
+    return this.idlePolls >= IDLE_POLLS || !this.core.mayBeUnderWay(this.peer.name, this.progressAt)
   }
 
   private announce(): void {

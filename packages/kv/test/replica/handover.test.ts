@@ -48,13 +48,23 @@ describe('Handing over the store to a peer before leaving', () => {
     expect(handOver()).toSatisfy(({ isComplete, ms }) => isComplete && ms < 1_000)
   })
 
-  test('gives up on a full peer after five seconds, although other data moves on the link', () => {
-    const { world, from, to, handOver } = onlyCopy(1, 1_000_000)
-    to.replica.state.memory = { room: 0, tombstones: Infinity }
-    from.stalledMs = () => 0
-    world.heal()
-    expect(handOver()).toSatisfy(({ isComplete, ms }) => !isComplete && ms < 8_000)
-  })
+  // A peer that is fetching a large value from a third member gives the same answers as a full one.
+  test.each([
+    [100_000, 5_000],
+    [1_000_000, 22_000],
+  ])(
+    'gives up on a peer that does not take %i bytes after %i ms, although other data moves',
+    (bytes, waitMs) => {
+      const { world, from, to, handOver } = onlyCopy(1, bytes)
+      to.replica.state.memory = { room: 0, tombstones: Infinity }
+      from.stalledMs = () => 0
+      world.heal()
+      const { isComplete, ms } = handOver()
+      expect(isComplete).toBe(false)
+      expect(ms).toBeGreaterThan(waitMs)
+      expect(ms).toBeLessThan(waitMs + 3_000)
+    },
+  )
 
   test('gives up five seconds after the link has stopped moving', () => {
     const { world, from, handOver } = onlyCopy(1, 1)
