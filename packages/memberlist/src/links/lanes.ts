@@ -38,7 +38,7 @@ const SPARE_BYTES = 1_024
  * lanes, which take turns to send a piece: one lane for topics, one for small requests and
  * responses, one for unordered messages, and the others for large ones.
  *
- * - Unordered messages overtake any other frame.
+ * - Unordered messages overtake any other frame, and are never overtaken.
  * - Nothing else overtakes a small request or response, since that may carry the writes to a map.
  * - Topic frames keep their order. Other frames overtake a small one only on a slow line.
  * - Any frame of another lane may overtake a large frame.
@@ -179,7 +179,7 @@ export class Lanes {
 
   private fitsNow(frame: Uint8Array): boolean {
     const { window } = this.link
-    const isNext = this.small.first === undefined && this.topics.first === undefined
+    const isNext = (this.small.first ?? this.topics.first ?? this.unordered.first) === undefined
     return isNext && window.hasRoom && frame.length <= 2 * window.pieceBytes
   }
 
@@ -207,6 +207,8 @@ export class Lanes {
   private isInOrder(serial: number): boolean {
     const request = this.small.first
     if (request !== undefined && request.serial < serial) return false
+    const message = this.unordered.first
+    if (message !== undefined && message.serial < serial) return false
     const topic = this.topics.first
     return topic === undefined || topic.serial >= serial || topic.isLarge || this.link.window.isSlow
   }

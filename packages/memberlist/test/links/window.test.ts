@@ -44,6 +44,20 @@ describe.each([5, 6])('a line of 64 kbit/s for each peer of version %i', (versio
     expect(Math.max(...waits.slice(2))).toBeLessThan(1_500)
   })
 
+  it('lets an unordered message pass earlier requests, and no later request pass that message', () => {
+    const { network, a, b, msUntil } = behindLine(64, { version })
+    const send = (bytes, priority) => {
+      const content = { form: 1, data: Buffer.alloc(bytes, 'x') }
+      a.links.requests.send(network.now, 'b0', 'h', content, priority)
+    }
+    send(30_000, 'ordered')
+    for (let count = 0; count < 40; count++) send(2_000, 'unordered')
+    a.send('b0', 'last')
+    msUntil(() => b.requests.length === 42)
+    expect(b.requests[0].data).toHaveLength(2_000)
+    expect(b.requests.at(-1).data).not.toHaveLength(2_000)
+  })
+
   it('lets no message overtake earlier requests', () => {
     const { a, b, msUntil } = behindLine(64, { version })
     for (let count = 0; count < 3; count++) a.send('b0', text(50_000))
