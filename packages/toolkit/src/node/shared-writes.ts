@@ -118,7 +118,7 @@ export class SharedWrites {
     const lacking = (await Promise.all(waits)).flat()
     if (lacking.length === 0) return
     this.warn(
-      `A lock, singleton or object is released although ${listNames(lacking)} did not confirm its writes to maps within ${TIMEOUT_MS} ms. The next holder may read older values there.`,
+      `A lock, singleton or object is released although ${listNames(lacking)} did not confirm its writes to maps in time. The next holder may read older values there.`,
     )
   }
 
