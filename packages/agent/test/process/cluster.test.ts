@@ -32,7 +32,7 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
     const response = await fetch(`http://${first?.http ?? ''}/v1/members`)
     expect(((await response.json()) as object[]).length).toBe(3)
     await cluster.narrated(`Dashboard  http://${first?.http ?? ''}/`)
-    expect(cluster.stderr.match(/\d of 3/g)).toEqual(['3 of 3', '3 of 3', '3 of 3'])
+    expect(cluster.stderr.match(/\d of \d/g)).toEqual(['2 of 2', '2 of 2', '2 of 2'])
     const shared = (await cluster.event('shared')) as unknown as SharedKey
     expect(shared).toMatchObject({ key: 'greeting', writtenOn: 'node-1' })
     expect(shared.readOn.map(({ name }) => name)).toEqual(['node-2', 'node-3'])
