@@ -1,6 +1,6 @@
 // @module-tag slow
 import { Buffer } from 'node:buffer'
-import { promises, readdirSync, statSync, truncateSync } from 'node:fs'
+import { promises, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
@@ -28,10 +28,20 @@ function bytesIn(directory) {
   return readdirSync(path).reduce((sum, name) => sum + sizeOf(name), 0)
 }
 
-/** Opens a storage whose `write` also waits for the compaction that the write starts. */
-async function openSettling(directory, { freeMiB = 100, maxBytes = undefined } = {}) {
+function setFreeSpace(freeMiB) {
   vi.spyOn(promises, 'statfs').mockResolvedValue({ bavail: freeMiB, bsize: MIB })
   syncBuiltinESMExports()
+}
+
+/** Adds a sparse file that counts towards the size of the database, and that LevelDB ignores. */
+function addEmptyTable(path, sizeMiB) {
+  writeFileSync(join(path, 'stray.ldb'), '')
+  truncateSync(join(path, 'stray.ldb'), sizeMiB * MIB)
+}
+
+/** Opens a storage whose `write` also waits for the compaction that the write starts. */
+async function openSettling(directory, { freeMiB = 100, maxBytes = undefined } = {}) {
+  setFreeSpace(freeMiB)
   const afterWrite = vi.spyOn(Compactor.prototype, 'afterWrite')
   const storage = await openStorageWithProgress(directory, undefined, maxBytes)
   return {
@@ -110,8 +120,7 @@ describe('The database files on disk', () => {
     const directory = temporaryDirectory()
     await using storage = await openSettling(directory)
     for (const batch of orderedKeys(32, 32)) await storage.write(batch)
-    await promises.writeFile(join(directory, 'entries', 'stray.ldb'), '')
-    truncateSync(join(directory, 'entries', 'stray.ldb'), 100 * MIB)
+    addEmptyTable(join(directory, 'entries'), 100)
     // The files are measured after the second and the fourth of these writes.
     for (let count = 0; count < 5; count++) await storage.write({ 'events/1000': 'w'.repeat(MIB) })
     // Each compaction begins with an empty range, which flushes the log.
@@ -142,11 +151,9 @@ test.for([
 ])(
   'with %i MiB of files for a nearly full store of 256 MiB, the Compactor %s',
   async ([filesMiB, outcome]) => {
-    vi.spyOn(promises, 'statfs').mockResolvedValue({ bavail: 1_000, bsize: MIB })
-    syncBuiltinESMExports()
+    setFreeSpace(1_000)
     const location = temporaryDirectory()
-    await promises.writeFile(join(location, '1.ldb'), '')
-    truncateSync(join(location, '1.ldb'), filesMiB * MIB)
+    addEmptyTable(location, filesMiB)
     const database = { location, compactRange: vi.fn(), approximateSize: () => filesMiB * MIB }
     const ledger = { liveBytes: 230 * MIB, deadBytes: 1_000 * MIB, sampleKeys: () => [] }
     await new Compactor(database, ledger).step(256 * MIB)
@@ -154,31 +161,31 @@ test.for([
   },
 )
 
-test('A storage never writes while it compacts a range, and writes between two ranges', {
-  timeout: 120_000,
-}, async () => {
-  const calls = []
-  let [inFlight, maxInFlight] = [0, 0]
-  await using storage = await openStorage(temporaryDirectory())
+test('A storage never writes while it compacts a range, and writes between two ranges', async () => {
+  const directory = temporaryDirectory()
+  setFreeSpace(100)
+  await using storage = await openStorage(directory)
+  // The sizes are faked, because LevelDB's own compactions may free real records before any range.
+  addEmptyTable(join(directory, 'entries'), 100)
+  vi.spyOn(ClassicLevel.prototype, 'approximateSize').mockResolvedValue(100 * MIB)
+  vi.spyOn(Ledger.prototype, 'sampleKeys').mockReturnValue([Buffer.from('a'), Buffer.from('b')])
+  // Without a large value, the batch would take another way into LevelDB.
+  const write = () => storage.write(batchOf({ key: 'v'.repeat(10_000) }))
+  const [events, writes] = [[], []]
   for (const name of ['batch', 'compactRange']) {
     const real = ClassicLevel.prototype[name]
     vi.spyOn(ClassicLevel.prototype, name).mockImplementation(function (...given) {
-      calls.push(name === 'batch' ? 'write' : given[1][0] === 0 ? 'begin' : 'range')
-      maxInFlight = Math.max(maxInFlight, ++inFlight)
-      return real.apply(this, given).finally(() => inFlight--)
+      const call = name === 'batch' ? 'write' : given[1][0] === 0 ? 'flush' : 'range'
+      events.push(`${call} begins`)
+      if (call === 'range') writes.push(write())
+      return real.apply(this, given).finally(() => events.push(`${call} ends`))
     })
   }
-  const interleaved = /range (write )+range/
-  const keys = Array.from({ length: 30 }, (_, number) => `key-${number}`)
-  for (const key of keys) await storage.write(batchOf({ [key]: 'v'.repeat(MIB) }))
-  // Without a large value, the batch would take another way into LevelDB.
-  const other = { other: 'v'.repeat(40_000) }
-  await storage.write(batchOf({ ...Object.fromEntries(keys.map((key) => [key])), ...other }))
-  for (let count = 0; count < 20_000 && !interleaved.test(calls.join(' ')); count++) {
-    await storage.write(batchOf({ other: 'v'.repeat(3_000) }))
-  }
-  expect(maxInFlight).toBe(1)
-  expect(calls.join(' ')).toMatch(interleaved)
+  await write()
+  await vi.waitUntil(() => writes.length === 3, { timeout: 60_000 })
+  await Promise.all(writes)
+  const calls = ['flush', 'write', 'range', 'write', 'range', 'write', 'range', 'write']
+  expect(events).toEqual(calls.flatMap((call) => [`${call} begins`, `${call} ends`]))
 })
 
 test('The files stay within the documented size although all writes are waiting at once', {
