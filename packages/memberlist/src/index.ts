@@ -62,7 +62,7 @@ export type {
 } from './transport/transport.ts'
 export { type UdpTcpOptions, UdpTcpTransport } from './transport/udp-tcp.ts'
 export { bytesFromHost, hostFromBytes } from './wire/host.ts'
-export { Keyring } from './wire/keyring.ts'
+export { type Base64Keyring, Keyring } from './wire/keyring.ts'
 export { type RejectionReason, rejectionReasons } from './wire/rejection.ts'
 export type { Speaks } from './wire/speaks.ts'
 export { bytesFromText, textFromBytes } from './wire/text.ts'

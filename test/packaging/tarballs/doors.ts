@@ -1,6 +1,12 @@
 // What is typed of every package, as an application uses it.
 import { type Change, type KeyValueStore, KvError, openNativeStore } from '@hearsay/kv'
-import { type Member, Memberlist, MemberlistError } from '@hearsay/memberlist'
+import {
+  type Base64Keyring,
+  type Keyring,
+  type Member,
+  Memberlist,
+  MemberlistError,
+} from '@hearsay/memberlist'
 import { simulate } from '@hearsay/simulator'
 import { joinCluster } from 'hearsay'
 import { coordinator } from 'hearsay/node-cron'
@@ -36,3 +42,12 @@ export const rest: readonly unknown[] = [
   coordinator,
   ExpressStore,
 ]
+
+export function fakeKeyring(keys: Uint8Array[]): Pick<Keyring, 'add'> {
+  return { add: (key) => void keys.push(key) }
+}
+
+export function addKey(list: Memberlist, base64: string): void {
+  const keyring: Base64Keyring | undefined = list.keyring
+  keyring?.add(base64)
+}

@@ -22,6 +22,8 @@ interface Entry extends PreparedKey {
  *
  * The number of keys is not limited. For a packet that was encrypted with a later key, each earlier
  * key costs one failed decryption.
+ *
+ * The methods also take keys in base64. In TypeScript, declare a `Base64Keyring` to pass those.
  */
 export class Keyring {
   /**
@@ -39,8 +41,8 @@ export class Keyring {
     keys: readonly (Uint8Array | string)[] = [],
     primary: Uint8Array | string | undefined = keys[0],
   ) {
-    if (primary !== undefined) this.add(primary)
-    for (const key of keys) this.add(key)
+    if (primary !== undefined) this.add(decoded(primary))
+    for (const key of keys) this.add(decoded(key))
   }
 
   get size(): number {
@@ -62,7 +64,7 @@ export class Keyring {
     return this.entries
   }
 
-  has(key: Uint8Array | string): boolean {
+  has(key: Uint8Array): boolean {
     return this.find(key) !== undefined
   }
 
@@ -71,7 +73,7 @@ export class Keyring {
    * the primary key.
    * @throws MemberlistError ERR_KEY: the key does not have 16, 24 or 32 bytes
    */
-  add(key: Uint8Array | string): void {
+  add(key: Uint8Array): void {
     const given = decoded(key)
     const cipher = cipherFor(given)
     if (this.has(given)) return
@@ -83,7 +85,7 @@ export class Keyring {
    * Makes a key the primary key.
    * @throws MemberlistError ERR_KEY: the key is not in the keyring
    */
-  use(key: Uint8Array | string): void {
+  use(key: Uint8Array): void {
     const found = this.find(key)
     if (found === undefined) {
       throw new MemberlistError(
@@ -100,7 +102,7 @@ export class Keyring {
    * Removes a key. Does nothing if it is not there.
    * @throws MemberlistError ERR_KEY: it is the primary key
    */
-  remove(key: Uint8Array | string): void {
+  remove(key: Uint8Array): void {
     const found = this.find(key)
     if (found === undefined) return
     if (found === this.entries[0]) {
@@ -120,6 +122,17 @@ export class Keyring {
       (entry) => entry.bytes.length === key.length && timingSafeEqual(entry.bytes, key),
     )
   }
+}
+
+/**
+ * The type of a `Keyring` whose methods are called with keys in base64. Every keyring can be assigned
+ * to it. `Keyring` itself declares only bytes, so that its fakes and wrappers need not handle text.
+ */
+export interface Base64Keyring extends Keyring {
+  has(key: Uint8Array | string): boolean
+  add(key: Uint8Array | string): void
+  use(key: Uint8Array | string): void
+  remove(key: Uint8Array | string): void
 }
 
 /** Objects pass unchanged, because bytes from another realm are no instance of `Uint8Array`. */
