@@ -11,7 +11,7 @@ import type { MemberlistNode } from '../node.ts'
 /** The name of the link request that carries a user message. The response confirms its arrival. */
 const MESSAGE = 'hearsay:message'
 const NOTHING = new Uint8Array(0)
-/** How often a pending message checks whether its link can still deliver it. */
+/** How often we check whether the links can still deliver the pending messages. */
 const LINK_CHECK_MS = 500
 
 /**
@@ -21,6 +21,9 @@ const LINK_CHECK_MS = 500
 export class Messages {
   private readonly node: MemberlistNode
   private links: LinkNode | undefined
+  /** A check for each message that is pending on a link. They share a timer, which is cheaper. */
+  private readonly linkChecks = new Set<() => void>()
+  private linkTimer: NodeJS.Timeout | undefined
   /** How many broadcasts the queue has dropped since the last warning. */
   private dropped = 0
   private warnAt = 0
@@ -49,7 +52,7 @@ export class Messages {
     if (request.handler !== MESSAGE || this.node.isClosed) return false
     const from = this.node.snapshots.byName(request.from)
     const { host, port } = from ?? { host: '', port: 0 }
-    const bytes = Uint8Array.from(request.data)
+    const bytes = new Uint8Array(request.data)
     this.node.events.emit({ type: 'message', bytes, via: 'stream', from, host, port })
     links?.respond(request, { outcome: 'value', form: 0, data: NOTHING })
     return true
@@ -126,6 +129,10 @@ export class Messages {
     )
   }
 
+  private readonly checkLinks = (): void => {
+    for (const check of this.linkChecks) check()
+  }
+
   private request(
     links: LinkNode,
     member: string,
@@ -134,7 +141,8 @@ export class Messages {
   ): Promise<RequestResult['outcome'] | 'aborted'> {
     return new Promise((resolve) => {
       const end = (outcome: RequestResult['outcome'] | 'aborted'): void => {
-        clearInterval(linkCheck)
+        this.linkChecks.delete(checkLink)
+        if (this.linkChecks.size === 0) clearInterval(this.linkTimer)
         signal?.removeEventListener('abort', abort)
         resolve(outcome)
       }
@@ -145,9 +153,11 @@ export class Messages {
       // A message that was sent always gets a result: the peer confirms it, or its connection
       // breaks. An unsent message could wait for a connection forever, so give up when the link can
       // no longer deliver.
-      const linkCheck = setInterval(() => {
+      const checkLink = (): void => {
         if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
-      }, LINK_CHECK_MS)
+      }
+      if (this.linkChecks.size === 0) this.linkTimer = setInterval(this.checkLinks, LINK_CHECK_MS)
+      this.linkChecks.add(checkLink)
       signal?.addEventListener('abort', abort)
       const settle = ({ outcome }: RequestResult): void => {
         end(outcome)
