@@ -60,6 +60,24 @@ async function sendAsGo(
 }
 
 describe('a burst of sendReliable messages', () => {
+  it('uses many streams although its busy sender needs seconds to compress a message', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', { ...quiet, enableCompression: true })
+    await using port = await cluster.network.transport({ host: '10.6.6.6', port: 1 })
+    port.start({ stream: (each) => void each.read().then(() => each.close()) })
+    let isDone = false
+    const calls = times(4, () => a.sendReliable(port.local, new Uint8Array(1_000_000)))
+    const sent = Promise.all(calls).finally(() => (isDone = true))
+    let maxStreams = 0
+    while (!isDone) {
+      await new Promise((resolve) => setImmediate(resolve))
+      vi.advanceTimersByTime(500)
+      maxStreams = Math.max(maxStreams, port.counters.streamsOpen)
+    }
+    await sent
+    expect(maxStreams).toBeGreaterThanOrEqual(3)
+  })
+
   it('is delivered before the sender leaves, even if the calls are not awaited', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], quiet)

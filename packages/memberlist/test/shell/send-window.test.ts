@@ -8,13 +8,13 @@ it('when a peer refuses a stream, the sender limits itself to twelve concurrent 
   const window = new SendWindow({ now: () => now, defer: () => undefined }, 10_000)
   const flood = async () => {
     for (let count = 0; count < 200; count++) {
-      await window.measure(1, () => Promise.resolve(window.offered(1_024, true)))
+      await window.measure(() => Promise.resolve(window.offered(1_024, true)))
     }
     return window.widthFor(1, [])
   }
   expect(await flood()).toBe(128)
   const refusal = new MemberlistError('ERR_PROTOCOL', '', { data: { answer: refusals.overloaded } })
-  await expect(window.measure(1, () => Promise.reject(refusal))).rejects.toBe(refusal)
+  await expect(window.measure(() => Promise.reject(refusal))).rejects.toBe(refusal)
   now = 29_000
   expect(await flood()).toBe(12)
   now = 30_000

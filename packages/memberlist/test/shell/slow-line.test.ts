@@ -30,11 +30,12 @@ function line(kbit, delayMs = 100) {
       open.delete(each)
     }
   }, STEP_MS)
-  const attempt = ({ length }, connected) =>
+  const attempt = ({ length }, timer, connected) =>
     new Promise((resolve, reject) => {
       connected({ deadline: () => undefined })
+      timer.writing()
       open.add({ left: length + 300, closesAt: Date.now() + TIMEOUT_MS, resolve, reject })
-    })
+    }).then(timer.confirmed)
   /** Sends all messages at once, and returns how long each took. */
   const burst = async (sizes) => {
     const startedAt = Date.now()
@@ -73,6 +74,10 @@ describe('a burst of sendReliable messages on a line with a limited rate', () =>
   it('lets a small message pass a large one', async () => {
     const [, smallMs] = await line(64).burst([60_000, 100])
     expect(smallMs).toBeLessThan(500)
+  })
+
+  it('sends a first burst to a distant peer in two rounds', async () => {
+    expect(new Set(await line(100_000, 250).burst(times(12, 30_000))).size).toBe(2)
   })
 
   it('sends a later burst to a distant peer all at once', async () => {

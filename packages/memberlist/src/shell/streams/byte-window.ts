@@ -9,25 +9,26 @@ const HEADER_BYTES = 48
  * burst pass at full speed, so a few quick bytes do not prove that the line is fast.
  */
 const MAX_GROWTH = 12
-/** The window normally holds as much as the line carries in this time. */
-const TARGET_MS = 1_000
 /**
- * A distant or busy peer confirms late even on a fast line. Its window covers this multiple of the
- * time of its quickest stream, or it could never grow.
+ * A slow stream came close to its timeout. For the next `forMs`, the window therefore holds only
+ * what the line carries in `targetMs`.
  */
-const DELAY_GAIN = 4
-/**
- * Only sending more shows whether a late confirmation was due to the peer or to the line. That
- * risks a timeout, so after a slow stream `DELAY_GAIN` is not used for this long.
- */
-const CAUTION_MS = 30_000
+const CAUTION = { targetMs: 1_000, forMs: 30_000 }
 /** The share of the window that is kept after a pause, since other traffic may have begun. */
 const RESTART_SHARE = 1 / 2
 
-/** The streams that connected before the first of them was confirmed. */
+/** The streams that began to write before the first of them was confirmed. */
 interface Round {
   readonly startedAt: number
   confirmedBytes: number
+}
+
+/** Times one message on the line, without the work that this process does before and after. */
+export interface TransitTimer {
+  /** Call it when the message is encoded, just before its first byte is written. */
+  readonly writing: () => void
+  /** Call it as soon as the peer has confirmed the message. */
+  readonly confirmed: () => void
 }
 
 export interface InFlight {
@@ -45,7 +46,6 @@ export class ByteWindow {
   private readonly slowMs: number
   private bytes = MIN_BYTES
   private round: Round | undefined
-  private quickestMs = Number.POSITIVE_INFINITY
   private cautiousUntil = 0
 
   constructor(clock: Clock, slowMs: number) {
@@ -71,30 +71,31 @@ export class ByteWindow {
     return total - largest < room
   }
 
-  /** Starts timing a message, and returns the function to call when the peer has confirmed it. */
-  sending(bytes: number): () => void {
+  timerFor(bytes: number): TransitTimer {
     const { clock, slowMs } = this
-    const startedAt = clock.now()
-    const round = this.round?.confirmedBytes === 0 ? this.round : { startedAt, confirmedBytes: 0 }
-    this.round = round
-    return () => {
+    let startedAt: number
+    let round: Round
+    const writing = (): void => {
+      startedAt = clock.now()
+      round = this.round?.confirmedBytes === 0 ? this.round : { startedAt, confirmedBytes: 0 }
+      this.round = round
+    }
+    const confirmed = (): void => {
       const now = clock.now()
       round.confirmedBytes += bytes + HEADER_BYTES
-      this.quickestMs = Math.min(this.quickestMs, now - startedAt)
       const isSlow = now - startedAt >= slowMs
-      if (isSlow) this.cautiousUntil = now + CAUTION_MS
-      const forDelayMs = now < this.cautiousUntil ? 0 : DELAY_GAIN * this.quickestMs
-      const targetMs = Math.min(Math.max(TARGET_MS, forDelayMs), slowMs)
+      if (isSlow) this.cautiousUntil = now + CAUTION.forMs
+      const targetMs = now < this.cautiousUntil ? Math.min(CAUTION.targetMs, slowMs) : slowMs
       const proven = round.confirmedBytes * Math.min(targetMs / (now - round.startedAt), MAX_GROWTH)
       // A quick stream never narrows the window: its round may have had little to send.
       this.bytes = Math.max(proven, isSlow ? MIN_BYTES : this.bytes)
     }
+    return { writing, confirmed }
   }
 
   /** Narrows the window after a failure or a pause, when the measurements may no longer hold. */
   restart(): void {
     this.bytes = Math.max(this.bytes * RESTART_SHARE, MIN_BYTES)
     this.round = undefined
-    this.quickestMs = Number.POSITIVE_INFINITY
   }
 }

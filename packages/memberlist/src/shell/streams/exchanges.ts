@@ -22,7 +22,7 @@ import { answerRefused, brokenOff, checkReply, readMessage, writeMessage } from 
 import { type Hold, ReadPacer } from './read-pacer.ts'
 import { StateTransfer } from './state-transfer.ts'
 import { type LimitedStream, type Shortage, StreamLimiter, shortageText } from './stream-limiter.ts'
-import { UserStreams } from './user-streams.ts'
+import { type Attempt, UserStreams } from './user-streams.ts'
 import type { WatchConnections } from './watch-connections.ts'
 
 /** The timeout for sending a peer the reason why we are closing its stream. */
@@ -195,15 +195,13 @@ export class Exchanges {
    * Sends a user message. Resolves when the peer closes the stream, which it does after reading.
    */
   sendUserMessage(to: Endpoint, payload: Uint8Array, signal?: AbortSignal): Promise<void> {
-    const attempt = (
-      message: Uint8Array,
-      connected: (stream: StreamConnection) => void,
-    ): Promise<void> =>
+    const attempt: Attempt = (message, timer, connected) =>
       this.traced('user', to, () =>
         this.overStream(to, signal, async (limited) => {
           connected(limited.stream)
-          const refusal = await this.sendRequest(limited, message)
+          const refusal = await this.sendRequest(limited, message, timer.writing)
           if (refusal) checkReply(refusal, USER, endpointText(to.host, to.port))
+          else timer.confirmed()
         }),
       )
     return this.userStreams.send(to, payload, attempt, signal)
@@ -260,9 +258,10 @@ export class Exchanges {
   private async sendRequest(
     limited: LimitedStream,
     message: Uint8Array,
+    writing?: () => void,
   ): Promise<StreamMessage | undefined> {
     let broken: unknown
-    await this.write(limited.stream, message, 'request').catch((error: unknown) => {
+    await this.write(limited.stream, message, 'request', writing).catch((error: unknown) => {
       // An oversized message was not sent at all, so no reply will come.
       if (error instanceof MemberlistError && error.code === 'ERR_TOO_LARGE') throw error
       broken = error
@@ -280,9 +279,11 @@ export class Exchanges {
     stream: StreamConnection,
     message: Uint8Array,
     role: 'request' | 'reply',
+    writing?: () => void,
   ): Promise<void> {
-    const { security } = this.parts.prepared
-    this.counters.bytesSent += await writeMessage(this.parts.clock, stream, message, security, role)
+    const { clock, prepared } = this.parts
+    const bytes = await writeMessage(clock, stream, message, prepared.security, role, writing)
+    this.counters.bytesSent += bytes
   }
 
   private read(

@@ -54,6 +54,7 @@ function takeTurn(clock: Clock): Promise<void> {
 /**
  * Encodes and writes one message. Resolves with the number of bytes written, once the socket has
  * accepted them.
+ * @param writing called between encoding and writing
  */
 export async function writeMessage(
   clock: Clock,
@@ -61,6 +62,7 @@ export async function writeMessage(
   message: Uint8Array,
   security: PacketSecurity,
   role: StreamRole,
+  writing?: () => void,
 ): Promise<number> {
   const sealer = new StreamSealer(message, security, role)
   while (!sealer.step(SLICE_BYTES)) await yieldToLoop(clock)
@@ -71,6 +73,7 @@ export async function writeMessage(
       { data: { bytes: message.length } },
     )
   }
+  writing?.()
   let bytes = 0
   for (const chunk of sealer.output()) {
     bytes += chunk.length

@@ -79,23 +79,17 @@ export class SendWindow {
   }
 
   /** Runs one stream, and adjusts the window to its outcome. */
-  async measure(bytes: number, stream: (connected: () => void) => Promise<void>): Promise<void> {
+  async measure(stream: (connected: () => void) => Promise<void>): Promise<void> {
     const { clock, demand } = this
     const slowAt = clock.now() + this.slowMs
-    const dialled = this.timeDial()
-    let confirmed = (): void => undefined
     try {
-      await stream(() => {
-        dialled()
-        confirmed = this.line.sending(bytes)
-      })
+      await stream(this.timeDial())
     } catch (error) {
       this.line.restart()
       if (isPeerFull(error)) this.narrowUntil = clock.now() + BACK_OFF_MS
       this.narrow()
       throw error
     }
-    confirmed()
     if (clock.now() < this.narrowUntil || clock.now() >= slowAt) this.narrow()
     else if (this.demand > demand) this.streams = Math.min(this.streams + 1, limits.backlogStreams)
   }

@@ -6,7 +6,7 @@ import { timeoutError, untilAborted } from '../../transport/errors.ts'
 import type { Endpoint, StreamConnection } from '../../transport/transport.ts'
 import { encodeUserStream } from '../../wire/user.ts'
 import type { Parts } from '../setup/parts.ts'
-import type { ByteWindow } from './byte-window.ts'
+import type { ByteWindow, TransitTimer } from './byte-window.ts'
 import { isPeerFull } from './framing.ts'
 import { OpenStreams } from './open-streams.ts'
 import { PeerQueues } from './peer-queues.ts'
@@ -16,7 +16,11 @@ const pauseMs = backoff(20, 500)
 const MAX_IDLE_LINES = 1_024
 
 /** Sends one message on a new stream, and resolves when the peer has read it. */
-type Attempt = (message: Uint8Array, connected: (stream: StreamConnection) => void) => Promise<void>
+export type Attempt = (
+  message: Uint8Array,
+  timer: TransitTimer,
+  connected: (stream: StreamConnection) => void,
+) => Promise<void>
 
 interface Peer {
   readonly window: SendWindow
@@ -109,9 +113,9 @@ export class UserStreams {
     const givesUpAt = clock.now() + prepared.settings.tcpTimeoutMs
     for (let refused = 0; ; refused++) {
       try {
-        return await window.measure(message.length, (dialled) =>
+        return await window.measure((dialled) =>
           streams.track((opened) =>
-            attempt(message, (stream) => {
+            attempt(message, window.line.timerFor(message.length), (stream) => {
               dialled()
               opened(stream)
             }),
