@@ -1,6 +1,7 @@
 // The private entry point for our own packages: the agent, the toolkit and the simulator.
 
 export { MAP_HANDLER, ReplicaDriver, type Send } from './driver/replica-driver.ts'
+export { lacksDescriptors } from './errors.ts'
 export { kvLimits } from './limits.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
 export { CopyMachine, type CopyPhase } from './replica/copy-machine.ts'

@@ -1,4 +1,5 @@
 import { utimesSync } from 'node:fs'
+import { KvError } from '@hearsay/kv'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
@@ -78,6 +79,24 @@ describe('When an agent is not ready, the diagnosis', () => {
   })
 })
 
+describe('when the store lacks file descriptors', () => {
+  const error = new KvError('ERR_KV_STORAGE', 'IO error: 000004.log: Too many open files.')
+
+  test('the diagnosis advises raising the limits', async () => {
+    const { agent, store } = start()
+    store.refusal = error
+    const { verdicts } = await agent.diagnosis.view()
+    expect(verdicts).toMatchObject([{ steps: [{ text: expect.stringContaining('open files') }] }])
+  })
+
+  test('the hint for a refused write names them', async () => {
+    const { call, store } = apiOf()
+    store.failure = error
+    const { hint } = await (await call('PUT', '/v1/kv/a', { body: 'x' })).json()
+    expect(hint).toContain('file descriptors')
+  })
+})
+
 describe('a lost TCP link to another member', () => {
   test('is blamed on this agent if it cannot open a socket', async () => {
     const { cluster, found } = start({ members: [bob] })
@@ -153,6 +172,16 @@ describe('a join that fails at every address', () => {
     const { list, found } = start()
     fail(list, host, reason)
     expect(await found()).toEqual([`${mark} join-failed self`])
+  })
+
+  test.each([
+    ['EADDRNOTAVAIL', '127.0.0.2', 'local-failure'],
+    ['EMFILE', '::1', 'local-failure'],
+    ['EADDRNOTAVAIL', '::1', 'join-failed'],
+  ])('with %s for %s is reported as %s', async (reason, host, subject) => {
+    const { list, found } = start()
+    fail(list, host, reason)
+    expect(await found()).toEqual([`! ${subject} self`])
   })
 
   test('is not reported once the agent has had a peer', async () => {

@@ -1,4 +1,4 @@
-import { KvError } from '../errors.ts'
+import { KvError, lacksDescriptors } from '../errors.ts'
 import type { Storage, StorageBatch } from '../storage/storage.ts'
 import { type CancelTimer, type Clock, systemRuntime } from './runtime.ts'
 
@@ -149,12 +149,10 @@ export class Saver<Batch> {
 
   private refuse(error: unknown): void {
     const why = error instanceof Error ? error.message : String(error)
-    const refusal = new KvError(
-      'ERR_KV_STORAGE',
-      `The store cannot write to its disk: ${why} Nothing changed. Writes are accepted again as soon as the disk works.`,
-      {},
-      error,
-    )
+    const message = lacksDescriptors(why)
+      ? `The store cannot write, because this process has no free file descriptor: ${why} Nothing changed. Raise its limit (\`ulimit -n\`), or look for a leak of files or sockets.`
+      : `The store cannot write to its disk: ${why} Nothing changed. Writes are accepted again as soon as the disk works.`
+    const refusal = new KvError('ERR_KV_STORAGE', message, {}, error)
     const isNews = this.refusal === undefined
     this.refusal = refusal
     const { sent } = this

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { join } from 'node:path'
 import type { ClassicLevel } from 'classic-level'
-import { KvError } from '../errors.ts'
+import { KvError, lacksDescriptors } from '../errors.ts'
 import { reasonOf } from './disk.ts'
 import { linkAll, namesIn, removeAll } from './folders.ts'
 import { isManifestOutdated } from './manifest.ts'
@@ -117,9 +117,12 @@ async function opensWithout(path: string, tables: readonly string[]): Promise<bo
 }
 
 export function unusable(path: string, why: string, cause: unknown): KvError {
+  const advice = lacksDescriptors(why)
+    ? 'This process has no free file descriptor, so raise its limit (`ulimit -n`).'
+    : 'Give a directory that this user may write to, on a disk with room.'
   return new KvError(
     'ERR_KV_STORAGE',
-    `${path} cannot be used to keep data: ${why}. Give a directory that this user may write to, on a disk with room.`,
+    `${path} cannot be used to keep data: ${why}. ${advice}`,
     { reason: 'unusable', path },
     cause,
   )

@@ -14,6 +14,7 @@ import { MemberlistError, overloaded } from '../errors.ts'
 import { limits } from '../limits.ts'
 import { endpointText } from '../transport/address.ts'
 import { abortedError } from '../transport/errors.ts'
+import { localFailure } from '../transport/local-failure.ts'
 import type { Endpoint, StreamConnection, Transport } from '../transport/transport.ts'
 import { bytesFromHost } from '../wire/host.ts'
 import type { RejectionReason } from '../wire/rejection.ts'
@@ -372,13 +373,17 @@ export class MemberlistNode implements Effects, Parts {
       const { name, host, port } = record
       const reason = error instanceof Error ? error.message : String(error)
       const isReached = error instanceof MemberlistError && !unreached.has(error.code)
-      if (!isReached) this.exchanges.counters.blocked++
+      const isLocal =
+        error instanceof MemberlistError && localFailure(error.data['reason']) !== undefined
+      const isBlocked = !isReached && !isLocal
+      if (isBlocked) this.exchanges.counters.blocked++
       const advice = ` ${name.text} answers over UDP. Is TCP port ${port} open in both directions?`
-      this.warnings.warn('exchange-failed', isReached ? reason : reason + advice, host, port)
+      const text = isBlocked ? reason + advice : reason
+      this.warnings.warn('exchange-failed', text, host, port)
       if (isReached || !this.warnings.wouldPrint('exchange-failed')) return
       // A busy or restarting peer can fail one push/pull, so test both protocols before we print.
       if (await this.exchanges.ping(record, this.engine.streamPingFor(record))) return
-      if (await this.answers(record)) this.warnings.printOnce('exchange-failed', reason + advice)
+      if (await this.answers(record)) this.warnings.printOnce('exchange-failed', text)
     }
   }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Memberlist, MemberlistEvent } from '../../src/index.ts'
-import { timeoutError } from '../../src/transport/errors.ts'
+import { timeoutError, unreachableError } from '../../src/transport/errors.ts'
 import { bytes, text } from './bytes.ts'
 import { failure } from './errors.ts'
 import { addressOf, settle, VirtualCluster, view } from './virtual-cluster.ts'
@@ -61,6 +61,19 @@ describe('a cluster', () => {
       `exchange-failed: ${addressOf(b)} did not accept a connection within 10000 ms. ` +
         'b answers over UDP. Is TCP port 7946 open in both directions?',
     ])
+  })
+
+  it.each(['EMFILE', 'EADDRNOTAVAIL'])('blames no firewall for its own %s', async (code) => {
+    await using cluster = new VirtualCluster()
+    const [a] = await cluster.startAll(['a', 'b'])
+    const warnings = []
+    a.on('warning', ({ text }) => warnings.push(text))
+    cluster.network.at(a.local.host, a.local.port).dial = (to) =>
+      Promise.reject(unreachableError(to, Object.assign(new Error(code), { code })))
+    await cluster.until(() => warnings.length > 0)
+    expect(warnings[0]).toMatch(/This (process|machine) has no free/)
+    expect(warnings[0]).not.toContain('Is TCP port')
+    expect(a.stats().streams.blocked).toBe(0)
   })
 
   it('detects no failures if probeIntervalMs is 0', async () => {

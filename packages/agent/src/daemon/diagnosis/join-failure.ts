@@ -1,5 +1,6 @@
 import { networkInterfaces } from 'node:os'
 import type { JoinOutcome } from '@hearsay/memberlist'
+import { localFailure } from '@hearsay/memberlist/internal'
 import { isLoopback } from '../../configuration/address.ts'
 import { onRealPeer } from '../lifecycle/real-peers.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
@@ -41,7 +42,11 @@ export class JoinFailure {
   problems(): Problem[] {
     if (this.hasHadPeer || this.since === undefined) return []
     const sinceMs = Math.max(0, Date.now() - this.since)
-    return this.failed.map((outcome) => ({ code: 'join-failed', sinceMs, ...this.judge(outcome) }))
+    return this.failed.map((outcome) => ({
+      code: codeOf(outcome),
+      sinceMs,
+      ...this.judge(outcome),
+    }))
   }
 
   /**
@@ -57,6 +62,13 @@ export class JoinFailure {
     }
     return { text, isCertain: error?.data['reason'] === 'unknown-type' }
   }
+}
+
+function codeOf({ error, resolved }: JoinOutcome): 'join-failed' | 'local-failure' {
+  const reason = error?.data['reason']
+  // A machine without IPv6 gives this error too, and then the join address is at fault.
+  const mayLackIPv6 = reason === 'EADDRNOTAVAIL' && resolved?.host.includes(':') === true
+  return localFailure(reason) === undefined || mayLackIPv6 ? 'join-failed' : 'local-failure'
 }
 
 function isOnThisMachine(host: string): boolean {

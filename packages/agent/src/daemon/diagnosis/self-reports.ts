@@ -1,7 +1,7 @@
+import { lacksDescriptors } from '@hearsay/kv/internal'
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { ageText } from '../../output/age.ts'
 import { namesText } from '../../output/names-text.ts'
-import { lacksDescriptors } from '../logging/descriptors.ts'
 import { steps } from './advice.ts'
 import type { Report } from './report.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'

@@ -1,5 +1,6 @@
 import { STATUS_CODES } from 'node:http'
 import { KvError } from '@hearsay/kv'
+import { lacksDescriptors } from '@hearsay/kv/internal'
 import { MemberlistError } from '@hearsay/memberlist'
 import { HearsayError } from 'hearsay'
 import { HttpProblem } from '../../../contract/problem.ts'
@@ -20,6 +21,11 @@ export function problemOf(error: unknown): HttpProblem {
     return new HttpProblem(code, detail, { extra: { handler: cause } })
   }
   const extra = error instanceof KvError ? error.data : {}
+  if (code === 'ERR_KV_STORAGE' && lacksDescriptors(message)) {
+    const hint =
+      'The agent takes writes again once it has free file descriptors. Other agents may take the write.'
+    return new HttpProblem(code, message, { extra, hint })
+  }
   const version = extra['version']
   const headers = {
     ...(typeof version === 'string' && { etag: entityTag(version) }),
