@@ -27,8 +27,8 @@ export class Lane {
   largeFrames = 0
   /** The bytes of parts for which the peer has not sent `taken` yet. */
   untakenBytes = 0
+  readonly id: number
   private last: QueuedFrame | undefined
-  private readonly id: number
 
   constructor(id: number) {
     this.id = id
@@ -44,6 +44,11 @@ export class Lane {
     this.waitingBytes += rest.length
     if (isLarge) this.largeFrames++
     return frame
+  }
+
+  /** Whether a frame is queued here that is older than the frame with this serial. */
+  hasBefore(serial: number): boolean {
+    return this.first !== undefined && this.first.serial < serial
   }
 
   /** Returns what to write next of the lane's first frame: all of it, or its next part. */

@@ -32,24 +32,29 @@ interface LaneOwner {
 
 /** So many bytes of small requests and responses need not wait for room in the window. */
 const SPARE_BYTES = 1_024
+/** The id of a lane whose frames are never split into parts, so that the peer need not know it. */
+const UNNUMBERED = -1
 
 /**
  * Multiplexes frames on a connection, within the link's window. Frames that do not fit wait in
  * lanes, which take turns to send a piece: one lane for topics, one for small requests and
- * responses, one for unordered messages, and the others for large ones.
+ * responses, several for large ones, and one each for unordered and trailing messages.
  *
- * - Unordered messages overtake any other frame, and are never overtaken.
+ * - Unordered messages are never overtaken. While a small request or response waits, they overtake
+ *   any other frame.
+ * - Trailing messages follow even large requests and responses. Any frame may overtake them, but a
+ *   topic frame does so only if more than `windowBytes` of large frames are left.
  * - Nothing else overtakes a small request or response, since that may carry the writes to a map.
  * - Topic frames keep their order. Other frames overtake a small one only on a slow line.
- * - Any frame of another lane may overtake a large frame.
+ * - Other frames may overtake a large frame of another lane.
  */
 export class Lanes {
   private readonly all: readonly Lane[]
   private readonly topics: Lane
   private readonly small: Lane
   private readonly large: readonly Lane[]
-  /** Its frames are never split into parts, so the peer need not know this lane. */
-  private readonly unordered = new Lane(-1)
+  private readonly unordered = new Lane(UNNUMBERED)
+  private readonly trailing = new Lane(UNNUMBERED)
   private readonly link: LaneOwner
   private readonly pipe: Pipe
   private readonly limits: LinkLimits
@@ -68,7 +73,7 @@ export class Lanes {
     this.topics = numbered[0]
     this.large = numbered.slice(1, -1)
     this.small = numbered[numbered.length - 1]
-    this.all = [...numbered, this.unordered]
+    this.all = [...numbered, this.unordered, this.trailing]
   }
 
   /** Writes a frame of a topic, in order with all earlier topic frames. */
@@ -85,18 +90,17 @@ export class Lanes {
       )
       return this.enqueue(now, emptiest, frame)
     }
-    if (this.fitsNow(frame)) this.emit(now, frame)
-    else if (frame.length <= this.spareBytes && this.isInOrder(this.serial + 1)) {
-      this.spareBytes -= frame.length
-      this.emit(now, frame)
-    } else this.enqueue(now, this.small, frame)
+    this.writeSmall(now, this.small, frame)
     return undefined
   }
 
-  /** Writes a small frame that need not follow the other lanes' frames. Drops it if too many wait. */
-  writeUnordered(now: number, frame: Uint8Array): void {
-    const { unordered } = this
-    if (unordered.waitingBytes <= this.limits.inFlightBytes) this.enqueue(now, unordered, frame)
+  /** Writes a small one-way message in the lane of its priority. Drops it if too many wait. */
+  writeOutOfTurn(now: number, frame: Uint8Array, priority: 'unordered' | 'trailing'): void {
+    const lane = this[priority]
+    if (lane.waitingBytes > this.limits.inFlightBytes) return
+    if (this.isLarge(frame)) this.write(now, frame)
+    else if (lane === this.unordered) this.writeSmall(now, lane, frame)
+    else this.enqueue(now, lane, frame)
   }
 
   /** Stops sending a frame that is not complete yet. */
@@ -114,7 +118,7 @@ export class Lanes {
    */
   taken(now: number, id: number, bytes: number): boolean {
     const lane = this.all.at(id)
-    if (lane === undefined || lane === this.unordered || bytes > lane.untakenBytes) return false
+    if (lane?.id !== id || bytes > lane.untakenBytes) return false
     lane.untakenBytes -= bytes
     this.advance(now)
     return true
@@ -127,7 +131,7 @@ export class Lanes {
     for (let skipped = 0; skipped < all.length && window.hasRoom; skipped++) {
       const lane = all[this.turn]
       this.turn = (this.turn + 1) % all.length
-      const partBytes = lane === this.unordered ? Number.POSITIVE_INFINITY : window.pieceBytes
+      const partBytes = lane.id === UNNUMBERED ? Number.POSITIVE_INFINITY : window.pieceBytes
       // Small frames go on until they add up to a piece, so that each lane gets an equal share.
       for (
         let left = window.pieceBytes;
@@ -179,8 +183,17 @@ export class Lanes {
 
   private fitsNow(frame: Uint8Array): boolean {
     const { window } = this.link
-    const isNext = (this.small.first ?? this.topics.first ?? this.unordered.first) === undefined
-    return isNext && window.hasRoom && frame.length <= 2 * window.pieceBytes
+    const first =
+      this.small.first ?? this.topics.first ?? this.unordered.first ?? this.trailing.first
+    return first === undefined && window.hasRoom && frame.length <= 2 * window.pieceBytes
+  }
+
+  private writeSmall(now: number, lane: Lane, frame: Uint8Array): void {
+    if (this.fitsNow(frame)) this.emit(now, frame)
+    else if (frame.length <= this.spareBytes && this.isInOrder(lane, this.serial + 1)) {
+      this.spareBytes -= frame.length
+      this.emit(now, frame)
+    } else this.enqueue(now, lane, frame)
   }
 
   private enqueue(now: number, lane: Lane, frame: Uint8Array, offset = 0): LargeFrame {
@@ -190,8 +203,7 @@ export class Lanes {
   }
 
   private maySend(lane: Lane, { serial, isLarge, rest, sentBytes }: QueuedFrame): boolean {
-    if (lane === this.unordered) return true
-    if (sentBytes === 0 && !this.isInOrder(serial)) return false
+    if (sentBytes === 0 && !this.isInOrder(lane, serial)) return false
     if (!isLarge) return true
     const { window, version } = this.link
     const { windowBytes } = this.limits
@@ -204,11 +216,12 @@ export class Lanes {
   }
 
   /** Whether no queued frame has to arrive before the frame with this serial. */
-  private isInOrder(serial: number): boolean {
-    const request = this.small.first
-    if (request !== undefined && request.serial < serial) return false
-    const message = this.unordered.first
-    if (message !== undefined && message.serial < serial) return false
+  private isInOrder(lane: Lane, serial: number): boolean {
+    if (this.unordered.hasBefore(serial)) return false
+    if (this.small.hasBefore(serial)) return lane === this.unordered
+    if (lane === this.trailing && this.large.some((each) => each.hasBefore(serial))) return false
+    if (lane === this.topics && this.trailing.hasBefore(serial))
+      return this.waitingBytes > this.limits.windowBytes
     const topic = this.topics.first
     return topic === undefined || topic.serial >= serial || topic.isLarge || this.link.window.isSlow
   }

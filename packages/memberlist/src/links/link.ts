@@ -13,7 +13,7 @@ const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
 const PROBE = encodeFrame({ ...EMPTY, type: 'request', handler: '', key: undefined, timeoutMs: 0 })
 const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-handler' })
 /** The frames that wait for the link's window. All others steer the link, and are written at once. */
-const QUEUED = new Set<OutgoingFrame['type']>(['request', 'response', 'cancel', 'direct'])
+const QUEUED = new Set<OutgoingFrame['type']>(['request', 'response', 'cancel'])
 
 /** Another member, whether or not there is a link to it. */
 export class Peer {
@@ -243,14 +243,18 @@ export class Link {
     return undefined
   }
 
-  /** Sends a small encoded frame ahead of the waiting data, unless the peer has stopped reading. */
-  sendAhead(now: number, frame: Uint8Array, isUrgent: boolean): void {
+  /** Sends a small encoded frame as its `Priority` demands, unless the peer has stopped reading. */
+  sendOutOfTurn(
+    now: number,
+    frame: Uint8Array,
+    priority: 'urgent' | 'unordered' | 'trailing',
+  ): void {
     this.lastSentAt = now
     this.lastUsedAt = now
     const { pipe } = this.connection
     if (pipe.waitingBytes > this.limits.inFlightBytes) return
-    if (isUrgent) pipe.write(frame)
-    else this.lanes.writeUnordered(now, frame)
+    if (priority === 'urgent') pipe.write(frame)
+    else this.lanes.writeOutOfTurn(now, frame, priority)
   }
 
   /** Like `send`, for a batch of requests or responses that is already encoded. */

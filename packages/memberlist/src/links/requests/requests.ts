@@ -2,7 +2,7 @@ import type { Alarm } from '../alarm.ts'
 import { checkRequest } from '../checks.ts'
 import type { Connector } from '../connector.ts'
 import type { OutgoingContent } from '../content.ts'
-import type { FrameOf } from '../frame.ts'
+import { encodeFrame, type FrameOf } from '../frame.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Link, Peer } from '../link.ts'
 import { PendingBatches } from './batch.ts'
@@ -96,7 +96,7 @@ export class LinkRequests {
     if (priority !== 'ordered' && link !== undefined && link.version >= 3) {
       this.flush(now)
       const frame = encodeRequests([{ id: ONE_WAY_ID, body: request }])
-      link.sendAhead(now, frame, priority === 'urgent')
+      link.sendOutOfTurn(now, frame, priority)
       return
     }
     if (peer === undefined || (link?.lanes.unsentBytes ?? 0) > limits.inFlightBytes) return
@@ -107,8 +107,7 @@ export class LinkRequests {
   }
 
   /**
-   * Writes a one-way message straight to the link. It stays in order with requests, except that a
-   * large frame, which is sent in parts, can be overtaken.
+   * Writes a one-way message straight to the link, with the priority `unordered`.
    *
    * Returns false, and sends nothing, unless a link of version 4 or later is open to that instance
    * of the member and has room for the message.
@@ -120,7 +119,7 @@ export class LinkRequests {
     if (data.length > limits.requestBytes || link.lanes.unsentBytes > limits.inFlightBytes)
       return false
     this.flush(now)
-    link.send(now, { type: 'direct', data })
+    link.sendOutOfTurn(now, encodeFrame({ type: 'direct', data }), 'unordered')
     return true
   }
 

@@ -78,8 +78,9 @@ export type RequestResult =
 /**
  * How a one-way message treats the data that is waiting for the link's window. Only an `ordered`
  * message may be large.
- * - `ordered`: it stays behind earlier requests.
+ * - `trailing`: it stays behind earlier requests of any size, and holds up no later one.
+ * - `ordered`: it stays behind earlier small requests.
  * - `unordered`: it takes turns with that data.
  * - `urgent`: it ignores the window, so such messages must be few.
  */
-export type Priority = 'ordered' | 'unordered' | 'urgent'
+export type Priority = 'trailing' | 'ordered' | 'unordered' | 'urgent'
