@@ -63,6 +63,12 @@ export class WriteBarrier {
     return new Map(waits)
   }
 
+  /** Whether the member has yet to confirm the writes of some `wait`, even one that timed out. */
+  isAwaiting(member: string): boolean {
+    const peer = this.driver.replica.peers.get(member)
+    return peer !== undefined && this.receipts.get(peer)?.isRunning === true
+  }
+
   /** Transfers all current entries to the member, and resolves with whether that succeeded. */
   handOver(member: string): Promise<boolean> {
     return this.driver.handOver(member)
@@ -78,6 +84,7 @@ export class WriteBarrier {
  * transfer share the next one.
  */
 class WriteReceipts {
+  isRunning = false
   private readonly driver: ReplicaDriver
   private readonly lastWriteIn: Float64Array
   private readonly member: string
@@ -95,7 +102,6 @@ class WriteReceipts {
    * calls of `wait` can share that transfer, so this is the lowest `mark` that they passed.
    */
   private nextMark: number | undefined
-  private isRunning = false
   private progressAt = 0
   private wake: (() => void) | undefined
 

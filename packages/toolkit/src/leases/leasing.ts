@@ -49,7 +49,7 @@ export class Leasing {
 
     // The vote among the peers. It also runs when this process has a coordinator, because other
     // processes may not have one yet.
-    const driver = node.add(new Driver(node, joining, clock))
+    const driver = node.add(new Driver(node, joining, clock, writes))
     const older = new OlderReleases(node, driver)
     node.add(new ProxyVotes(node, driver))
     const copies = node.add(new ClaimCopies(node, driver, older))

@@ -14,6 +14,8 @@ export interface WriteBarrier {
    * progress.
    */
   wait(mark: number, timeoutMs: number): ReadonlyMap<string, Promise<boolean>>
+  /** Whether the member has yet to confirm the writes of some `wait`, even one that timed out. */
+  isAwaiting(member: string): boolean
   /** Sends the member all data that this process has now, and resolves with whether it arrived. */
   handOver(member: string): Promise<boolean>
 }
@@ -23,6 +25,11 @@ export interface WriteBarrier {
  * of the wire protocol.
  */
 const FETCH = 'hearsay:map-catch-up'
+/**
+ * A trailing message that needs no handler. It keeps our next member state behind the last parts of
+ * a large value. With a coordinator, that state is what wakes a lock's next holder.
+ */
+const END_OF_WRITES = 'hearsay:end-of-writes'
 const FETCH_TIMEOUT_MS = 30_000
 const TIMEOUT_MS = 2_000
 /**
@@ -31,13 +38,16 @@ const TIMEOUT_MS = 2_000
  * fetch the writes. We repeat the notice at this interval.
  */
 const NOTICE_MS = 100
+/** A member that lacks the writes of this many leases counts as lacking those of every lease. */
+const MAX_UNCONFIRMED = 1_000
 
 /**
  * Ensures that the next holder of a lease sees the previous holder's writes to maps, without
  * coupling leases and maps to each other. The next holder is not known in advance. So before a
  * lease is released, every member must either confirm the writes or acknowledge a notice. A notice
  * is a packet that obliges the member to fetch the writes before it starts work under a new lease.
- * If a member does neither in time, the lease is released with a warning.
+ * If a member does neither in time, the lease is released with a warning. The messages that pass
+ * this lease on then travel behind the writes on the link to that member. See `mayLack`.
  */
 export class SharedWrites {
   private readonly node: ClusterNode
@@ -56,6 +66,8 @@ export class SharedWrites {
   private readonly senders = new Set<string>()
   /** The members from which our latest attempt to fetch map writes has failed. */
   private readonly silent = new Set<string>()
+  /** For each member, the leases that were released although it had not confirmed their writes. */
+  private readonly unconfirmed = new Map<string, Set<string>>()
   private notices = 0
   private fetching: Promise<void> | undefined
 
@@ -97,11 +109,23 @@ export class SharedWrites {
   }
 
   /**
+   * Whether the member may still lack writes that we made under a lease which we have released.
+   * @param lease the lease's name. Without it, any lease counts
+   */
+  mayLack(member: string, lease?: string): boolean {
+    const leases = this.unconfirmed.get(member)
+    if (leases === undefined || this.barrier?.isAwaiting(member) !== true) return false
+    return lease === undefined || leases.has(lease) || leases.size === MAX_UNCONFIRMED
+  }
+
+  /**
    * Waits until every member has the writes made after `mark`, or knows that it must fetch them.
    * Gives up with a warning on a member that does not answer in time.
    */
-  async passOn(mark: number): Promise<void> {
+  async passOn(lease: string, mark: number): Promise<void> {
     const { capabilities, clock, membership } = this.node
+    const { unconfirmed } = this
+    for (const name of unconfirmed.keys()) if (!this.mayLack(name)) unconfirmed.delete(name)
     const receipts = [...(this.barrier?.wait(mark, TIMEOUT_MS) ?? [])]
     // A notice tells a slow member to fetch our writes, but this process may exit before that
     // fetch. So send notices only after another member has confirmed the writes. The slow member
@@ -117,8 +141,13 @@ export class SharedWrites {
     })
     const lacking = (await Promise.all(waits)).flat()
     if (lacking.length === 0) return
+    for (const name of lacking) {
+      const leases = unconfirmed.get(name) ?? new Set()
+      if (leases.size < MAX_UNCONFIRMED) unconfirmed.set(name, leases.add(lease))
+      this.node.requests.send(name, END_OF_WRITES, undefined, 'trailing')
+    }
     this.warn(
-      `A lock, singleton or object is released although ${listNames(lacking)} did not confirm its writes to maps in time. The next holder may read older values there.`,
+      `A lock, singleton or object is released although ${listNames(lacking)} did not confirm its writes to maps within ${TIMEOUT_MS} ms. The next holder may read older values there.`,
     )
   }
 

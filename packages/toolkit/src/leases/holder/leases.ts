@@ -230,7 +230,7 @@ export class Leases implements Feature, Holder {
     const { backend, writes } = this
     if (writes.mark > holding.writeMark && holding.lost === undefined) {
       holding.onLost = undefined
-      await writes.passOn(holding.writeMark)
+      await writes.passOn(holding.held.name, holding.writeMark)
     }
     holding.end()
     const { held, lost } = holding

@@ -4,6 +4,7 @@ import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import type { SharedWrites } from '../../node/shared-writes.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
 import type { History } from './machine/epochs.ts'
@@ -60,13 +61,13 @@ export class Driver implements Feature, Host {
   private cancelTicks: CancelTimer | undefined
   private cancelBusyTick: CancelTimer | undefined
 
-  constructor(node: ClusterNode, joining: Joining, holderClock: HolderClock) {
+  constructor(node: ClusterNode, joining: Joining, holderClock: HolderClock, writes: SharedWrites) {
     this.node = node
     this.joining = joining
     this.leaseMs = node.leaseMs
     this.holderClock = holderClock
     this.processes = new ProcessList(node)
-    this.mailbox = new Mailbox(node, () => this.relays())
+    this.mailbox = new Mailbox(node, writes, () => this.relays())
     this.flushSoon = oncePerTurn(node.clock, () => this.flush())
     node.memory.shares.leases.track(() => this.started?.bytes ?? 0)
   }

@@ -1,6 +1,7 @@
 import type { Priority } from '@hearsay/memberlist/links'
 import { list, optional, text, tuple } from '../../common/shapes.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import type { SharedWrites } from '../../node/shared-writes.ts'
 import { decodeLockFrame, encodeLockFrame } from './lock-frames.ts'
 import type { Body, Message } from './machine/messages.ts'
 import { isMessage } from './machine/validate.ts'
@@ -27,9 +28,9 @@ const PER_ENVELOPE = 200
 const LONG_PAGE_CLAIMS = 50
 
 /**
- * The messages that must not wait behind bulk data: a late renewal costs a lease, and a late claim
- * skips a job. The vote tolerates any order. All other messages stay in line, so that a release and
- * the next grant follow what the holder has sent.
+ * The messages that must not wait behind bulk data: a late renewal costs a lease, a late claim skips
+ * a job, and a late grant or release leaves a lock unused. The vote tolerates any order, but the
+ * `unordered` messages keep theirs among each other, so a cancellation follows its request.
  */
 const PRIORITIES: Partial<Record<Message['type'], Priority>> = {
   renew: 'urgent',
@@ -38,8 +39,16 @@ const PRIORITIES: Partial<Record<Message['type'], Priority>> = {
   claim: 'unordered',
   decision: 'unordered',
   full: 'unordered',
+  acquire: 'unordered',
+  grant: 'unordered',
+  refuse: 'unordered',
+  release: 'unordered',
+  check: 'unordered',
+  held: 'unordered',
+  forget: 'unordered',
+  expire: 'unordered',
+  expired: 'unordered',
 }
-const priorityOf = ({ type }: Message): Priority => PRIORITIES[type] ?? 'ordered'
 
 const pageId = (to: string, { after }: Body<'page'>): string => `${after} ${to}`
 
@@ -50,6 +59,7 @@ const pageId = (to: string, { after }: Body<'page'>): string => `${after} ${to}`
  */
 export class Mailbox {
   private readonly node: ClusterNode
+  private readonly writes: SharedWrites
   private readonly relays: () => readonly string[]
   private outgoing = new Map<string, Message[]>()
   /** The long pages of claims that are on their way. See `pageId`. */
@@ -57,8 +67,9 @@ export class Mailbox {
   private isFlushing = false
 
   /** @param relays returns the members that can forward messages to a process whose link is down */
-  constructor(node: ClusterNode, relays: () => readonly string[]) {
+  constructor(node: ClusterNode, writes: SharedWrites, relays: () => readonly string[]) {
     this.node = node
+    this.writes = writes
     this.relays = relays
   }
 
@@ -108,16 +119,42 @@ export class Mailbox {
     const { outgoing } = this
     this.outgoing = new Map()
     for (const [to, messages] of outgoing) {
+      const name = nameOf(to)
+      const priorities = messages.map((message) => this.priorityOf(name, message))
       for (let first = 0, end = 1; end <= messages.length; end++) {
         const isLast = end === messages.length || end - first === PER_ENVELOPE
-        if (!isLast && priorityOf(messages[end]) === priorityOf(messages[first])) continue
-        this.post(self, to, messages.slice(first, end))
+        if (!isLast && priorities[end] === priorities[first]) continue
+        this.post(self, to, messages.slice(first, end), priorities[first])
         first = end
       }
     }
   }
 
-  private post(self: string, to: string, messages: readonly Message[]): void {
+  private priorityOf(member: string, message: Message): Priority {
+    if (this.followsWrites(member, message)) return 'trailing'
+    // Only an ordered message is sent in parts, between which the renewals can pass.
+    if ('leases' in message && message.leases.length > PER_ENVELOPE) return 'ordered'
+    return PRIORITIES[message.type] ?? 'ordered'
+  }
+
+  /** Whether the message could pass on a lease whose writes to maps the member may still lack. */
+  private followsWrites(member: string, message: Message): boolean {
+    switch (message.type) {
+      case 'release':
+      case 'grant':
+        return this.writes.mayLack(member, message.name)
+      case 'acquire':
+        // A request that does not queue would be refused if it overtook our own release.
+        return message.waitedMs < 0 && this.writes.mayLack(member, message.name)
+      case 'expired':
+        // We no longer renew the lease, so it may run out before its release arrives.
+        return this.writes.mayLack(member)
+      default:
+        return false
+    }
+  }
+
+  private post(self: string, to: string, messages: readonly Message[], priority: Priority): void {
     const { node } = this
     const name = nameOf(to)
     if (node.membership.get(name) === undefined) return
@@ -128,8 +165,9 @@ export class Mailbox {
       this.send(relay, [node.instanceId, to, messages, node.self.name])
       return
     }
-    const frame = encodeLockFrame(messages, { sender: self, recipient: to })
-    if (frame !== undefined && node.sendDirect(name, instanceOf(to), frame)) return
+    const frame =
+      priority === 'unordered' && encodeLockFrame(messages, { sender: self, recipient: to })
+    if (frame && node.sendDirect(name, instanceOf(to), frame)) return
     const page = messages.find((message) => message.type === 'page')
     const envelope: Envelope = [node.instanceId, to, messages]
     if (page === undefined || page.claims.length < LONG_PAGE_CLAIMS) this.send(name, envelope)
@@ -144,8 +182,8 @@ export class Mailbox {
   }
 
   private send(name: string, envelope: Envelope): void {
-    // An envelope that we relay for an older release may mix priorities.
-    const [priority, other] = new Set(envelope[2].map(priorityOf))
+    // A relayed envelope may mix priorities.
+    const [priority, other] = new Set(envelope[2].map((each) => this.priorityOf(name, each)))
     this.node.requests.send(name, MESSAGES, envelope, other === undefined ? priority : 'ordered')
   }
 }
