@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, describe, expect, test, vi } from 'vitest'
+import { slowIt } from '../../../../test/support/variants.ts'
 import { Backlog } from '../../src/storage/backlog.ts'
 import { Compactor } from '../../src/storage/compactor.ts'
 import { Ledger } from '../../src/storage/ledger.ts'
@@ -12,6 +13,9 @@ import { openStorage, openStorageWithProgress } from '../../src/storage/open-sto
 import { batchOf, contents, temporaryDirectory } from './contents.ts'
 
 const MIB = 2 ** 20
+const POLLING = { timeout: 60_000, interval: 5 }
+/** Up to this many MiB of writes, LevelDB merges no tables by itself, which would blur the sizes. */
+const UNMERGED_MIB = 22
 
 afterEach(() => {
   vi.restoreAllMocks()
@@ -50,7 +54,11 @@ async function openSettling(directory, { freeMiB = 100, maxBytes = undefined } =
       // This call waits for the step in progress.
       const isSettled = () =>
         storage.hasLostFiles().then(() => !afterWrite.mock.contexts.at(-1).hasWork)
-      await vi.waitUntil(isSettled, { timeout: 30_000, interval: 5 })
+      await vi.waitUntil(isSettled, POLLING)
+      // While LevelDB turns a full log into a table, the records in it take twice their space.
+      const logs = () =>
+        readdirSync(join(directory, 'entries')).filter((name) => name.endsWith('.log'))
+      await vi.waitUntil(() => logs().length === 1, POLLING)
     },
     [Symbol.asyncDispose]: () => storage.close(),
   }
@@ -99,23 +107,17 @@ describe('The database files on disk', () => {
     expect(compactRange).not.toHaveBeenCalled()
   })
 
-  // Compaction is due at 44 and 27 MiB. LevelDB may be copying its log or a table meanwhile.
+  // Compaction is due at 12 and 8.7 MiB, and the files are measured after every second write.
   test.for([
-    ['about twice the size of its records', Number.POSITIVE_INFINITY, 56],
-    ['a little more than its size limit if it is full', 20 * MIB, 40],
-  ])(
-    'stay at %s while keys are written and deleted in order',
-    { tags: 'slow', timeout: 60_000 },
-    async ([, maxBytes, mostMiB]) => {
-      const { largest } = await sizesDuring(temporaryDirectory(), orderedKeys(80, 20), { maxBytes })
-      expect(largest / MIB).toBeLessThan(mostMiB)
-    },
-  )
+    ['about twice the size of its records', Number.POSITIVE_INFINITY, 14],
+    ['a little more than its size limit if it is full', 4 * MIB, 11],
+  ])('stay at %s while keys are written and deleted in order', async ([, maxBytes, maxMiB]) => {
+    const batches = orderedKeys(UNMERGED_MIB, 4)
+    const { largest } = await sizesDuring(temporaryDirectory(), batches, { maxBytes })
+    expect(largest / MIB).toBeLessThan(maxMiB)
+  })
 
-  test('are not compacted again and again if compacting does not shrink them', {
-    tags: 'slow',
-    timeout: 60_000,
-  }, async () => {
+  test('are not compacted again and again if compacting does not shrink them', async () => {
     const compactRange = vi.spyOn(ClassicLevel.prototype, 'compactRange').mockResolvedValue()
     const directory = temporaryDirectory()
     await using storage = await openSettling(directory)
@@ -146,17 +148,19 @@ describe('The database files on disk', () => {
 
 // With random keys, LevelDB alone keeps a nearly full store of 256 MiB in about 380 MiB of files.
 test.for([
-  [380, 'does not compact'],
-  [400, 'compacts'],
+  [380, 256, 'does not compact'],
+  [400, 256, 'compacts'],
+  [460, 1_024, 'does not compact'],
+  [470, 1_024, 'compacts'],
 ])(
-  'with %i MiB of files for a nearly full store of 256 MiB, the Compactor %s',
-  async ([filesMiB, outcome]) => {
+  'with %i MiB of files for 230 MiB of records and a limit of %i MiB, the Compactor %s',
+  async ([filesMiB, limitMiB, outcome]) => {
     setFreeSpace(1_000)
     const location = temporaryDirectory()
     addEmptyTable(location, filesMiB)
     const database = { location, compactRange: vi.fn(), approximateSize: () => filesMiB * MIB }
     const ledger = { liveBytes: 230 * MIB, deadBytes: 1_000 * MIB, sampleKeys: () => [] }
-    await new Compactor(database, ledger).step(256 * MIB)
+    await new Compactor(database, ledger).step(limitMiB * MIB)
     expect(database.compactRange.mock.calls.length > 0).toBe(outcome === 'compacts')
   },
 )
@@ -182,23 +186,29 @@ test('A storage never writes while it compacts a range, and writes between two r
     })
   }
   await write()
-  await vi.waitUntil(() => writes.length === 3, { timeout: 60_000 })
+  await vi.waitUntil(() => writes.length === 3, POLLING)
   await Promise.all(writes)
   const calls = ['flush', 'write', 'range', 'write', 'range', 'write', 'range', 'write']
   expect(events).toEqual(calls.flatMap((call) => [`${call} begins`, `${call} ends`]))
 })
 
-test('The files stay within the documented size although all writes are waiting at once', {
-  timeout: 120_000,
-}, async () => {
-  const directory = temporaryDirectory()
-  await using storage = await openStorageWithProgress(directory, undefined, 20 * MIB)
-  const sizes = await Promise.all(
-    Array.from(orderedKeys(110, 18), (batch) =>
-      storage.write(batchOf(batch)).then(() => bytesIn(directory)),
-    ),
-  )
-  expect(Math.max(...sizes) / MIB).toBeLessThan(20 + 64)
+describe('Although all writes are waiting at once, the files', () => {
+  async function largestMiB(batches, maxBytes) {
+    const directory = temporaryDirectory()
+    await using storage = await openStorageWithProgress(directory, undefined, maxBytes)
+    const sizes = await Promise.all(
+      Array.from(batches, (batch) => storage.write(batchOf(batch)).then(() => bytesIn(directory))),
+    )
+    return Math.max(...sizes) / MIB
+  }
+
+  test('are compacted between those writes', async () => {
+    expect(await largestMiB(orderedKeys(UNMERGED_MIB, 1), 2 * MIB)).toBeLessThan(UNMERGED_MIB)
+  })
+
+  slowIt('stay within the documented size', async () => {
+    expect(await largestMiB(orderedKeys(110, 18), 20 * MIB)).toBeLessThan(20 + 64)
+  })
 })
 
 test.for([

@@ -307,7 +307,7 @@ describe('Opening a damaged storage', () => {
           if (damage === undefined) expect(Object.keys(found)).toHaveLength(keys.length)
         },
       ),
-      { numRuns: 15 },
+      { numRuns: process.env.CHECK_ALL ? 30 : 6 },
     )
   })
 
