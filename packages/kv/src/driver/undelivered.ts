@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 
 /** A smaller message fits into one packet, so repeating it costs little. */
-const LEAST_BYTES = 1_024
+const MIN_TRACKED_BYTES = 1_024
 
 /**
  * Remembers the long messages that are still on their way. A replica repeats requests and
@@ -13,7 +13,7 @@ export class Undelivered {
 
   /** Records a message. Returns false if an equal message is already on its way to the member. */
   add(member: string, message: Uint8Array): boolean {
-    if (message.length < LEAST_BYTES) return true
+    if (message.length < MIN_TRACKED_BYTES) return true
     const messages = this.byMember.get(member) ?? new Set()
     for (const other of messages) {
       if (other.length === message.length && Buffer.compare(other, message) === 0) return false
