@@ -25,6 +25,8 @@ export type ReplicaRequest = MessageOf<'compare'> | MessageOf<'lack'> | MessageO
 export interface PendingAnswer {
   readonly request: ReplicaRequest
   readonly writes: readonly Write[]
+  /** False while the answer waits for our own disk. */
+  isSent: boolean
   /** The member's requests to answer next. Only its latest request of each type is kept. */
   waiting: readonly ReplicaRequest[]
 }
@@ -77,7 +79,8 @@ export class ReplicaCore {
 
   /** The writes that one of our answers is carrying to the member, unless the link has stalled. */
   writesUnderWay(member: string): readonly Write[] {
-    return this.isMoving(member) ? (this.answering.get(member)?.writes ?? []) : []
+    const answer = this.answering.get(member)
+    return answer?.isSent === true && this.isMoving(member) ? answer.writes : []
   }
 
   newOrigin(): Origin {
@@ -111,6 +114,8 @@ export class ReplicaCore {
   sendEncoded(member: string, bytes: Uint8Array, token: SendToken | undefined): void {
     this.counters.messagesSent++
     this.counters.bytesSent += bytes.length
+    const answer = token?.kind === 'answer' ? this.answering.get(member) : undefined
+    if (answer !== undefined) answer.isSent = true
     this.effects.send(member, bytes, token)
   }
 

@@ -7,10 +7,10 @@ import type { Write } from './write.ts'
 
 /**
  * A peer answers nothing until it has stored what it has received, and the link cannot see that
- * progress. The peer may also be fetching the value from a third member. So a handover with a large
- * value waits this long, instead of `STALL_MS`.
+ * progress. So a handover waits longer than `STALL_MS`, by the time in which a disk of this speed
+ * stores the largest value.
  */
-const STORING_MS = 22_000
+const STORED_BYTES_PER_MS = 1_000
 /**
  * A peer that has answered this many polls without taking a write, for example because it is full,
  * is not held up by the line or by its disk.
@@ -38,7 +38,7 @@ export class ReplicaHandover {
   private leaves: number[]
   /** The announced writes that the peer has not confirmed, by digest. */
   private readonly window = new Map<number, Write>()
-  private stallTimeoutMs = STALL_MS
+  private largestBytes = 0
   private idlePolls = 0
   private progressAt: number
   private nextPollAt = 0
@@ -103,7 +103,7 @@ export class ReplicaHandover {
   }
 
   private hasStalled(idleMs: number): boolean {
-    if (idleMs <= this.stallTimeoutMs) return false
+    if (idleMs <= STALL_MS + this.largestBytes / STORED_BYTES_PER_MS) return false
     return this.idlePolls >= IDLE_POLLS || !this.core.mayBeUnderWay(this.peer.name, this.progressAt)
   }
 
@@ -127,7 +127,7 @@ export class ReplicaHandover {
       if (leaf === undefined) return
       for (const write of this.core.state.entries.writesIn(leaf)) {
         if (isNeeded(this.core, write)) this.window.set(write.digest, write)
-        if (write.valueBytes > kvLimits.messageBytes) this.stallTimeoutMs = STORING_MS
+        this.largestBytes = Math.max(this.largestBytes, write.valueBytes)
       }
     }
   }

@@ -46,7 +46,7 @@ export class ReplicaResponder {
     }
     const answer = this.answerTo(message, peer.answerSize)
     const writes = 'writes' in answer ? answer.writes : []
-    answering.set(peer.name, { request: message, writes, waiting: [] })
+    answering.set(peer.name, { request: message, writes, isSent: false, waiting: [] })
     const token = { kind: 'answer' as const, member: peer.name }
     this.batches.send(peer.name, answer, token)
   }

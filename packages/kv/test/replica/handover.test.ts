@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { encodeMessage } from '../../src/wire/message.ts'
 import { World } from '../world.ts'
 
 /** Two members, of which only the first has the keys. */
@@ -51,7 +52,8 @@ describe('Handing over the store to a peer before leaving', () => {
   // A peer that is fetching a large value from a third member gives the same answers as a full one.
   test.each([
     [100_000, 5_000],
-    [1_000_000, 22_000],
+    [1_000_000, 6_000],
+    [4_000_000, 9_000],
   ])(
     'gives up on a peer that does not take %i bytes after %i ms, although other data moves',
     (bytes, waitMs) => {
@@ -65,6 +67,16 @@ describe('Handing over the store to a peer before leaving', () => {
       expect(ms).toBeLessThan(waitMs + 3_000)
     },
   )
+
+  test('gives up after five seconds if its own disk hangs, although other data moves', () => {
+    const { world, from, to, handOver } = onlyCopy(1, 100_000)
+    from.stalledMs = () => 0
+    from.storedAt = world.now + 600_000
+    from.write('unstored', new Uint8Array(1))
+    from.receive(to.name, encodeMessage({ type: 'fetch', keys: ['k0'] }))
+    world.heal()
+    expect(Math.floor(handOver().ms / 1_000)).toBe(5)
+  })
 
   test('gives up five seconds after the link has stopped moving', () => {
     const { world, from, handOver } = onlyCopy(1, 1)
