@@ -139,9 +139,12 @@ export class Comparisons {
     core.counters.comparisons++
     this.unmerged = undefined
     const wantsHistory = this.wantsHistory || !peer.isCaughtUpWith || peer.reported.size > 0
+    // A member that we have yet to copy may go away during this comparison.
+    const wantsCopied =
+      core.sources.hasLost || core.peers.all.some((other) => other !== peer && !other.isCopied)
     const pending: MessageOf<'compare'> = {
       type: 'compare',
-      request: ++this.requests + (core.sources.hasLost ? WANTS_COPIED : 0),
+      request: ++this.requests + (wantsCopied ? WANTS_COPIED : 0),
       wantsHistory: wantsHistory && !wantsAll,
       sums: core.state.entries.groupSums(),
     }
@@ -208,6 +211,7 @@ export class Comparisons {
     this.silent.delete(peer)
     current.evidence = answer.evidence
     current.replaces = this.core.sources.coveredBy(answer.copied)
+    this.core.sources.reportedUnfinished(peer, answer.unfinished)
     peer.isOlderRelease = answer.evidence === undefined
     if (current.pending.wantsHistory) {
       current.history = new ReplicaHistory()

@@ -48,6 +48,8 @@ export class CopySources {
   private readonly state: ReplicaState
   private readonly offers = new WeakMap<ReplicaPeer, Offer>()
   private readonly lost = new Map<string, LostSource>()
+  /** The members whose keys each peer had copied only in part, according to its last answer. */
+  private readonly unfinishedAt = new WeakMap<ReplicaPeer, readonly string[]>()
   /** The latest period in which we kept up with each member, including members that have gone. */
   private readonly copiedAt = new Map<string, { first: number; last: number }>()
   private readonly now: () => number
@@ -122,7 +124,7 @@ export class CopySources {
       // once for each peer, right after we have copied that peer.
       const isRecovered =
         offer === undefined
-          ? !tried.has(peer) && peer.sum !== 0
+          ? !tried.has(peer) && peer.sum !== 0 && !this.unfinishedAt.get(peer)?.includes(name)
           : (!tried.has(peer) && this.hasFilled(offer)) || this.hasReceived(offer)
       const isBack = originId !== undefined && originId === offer?.originId
       if (isRecovered || isBack) this.lost.delete(name)
@@ -151,6 +153,28 @@ export class CopySources {
       const offerMs = this.now() - offer.receivedAt
       return firstMs > offerMs && lastMs < offerMs + MAX_LAG_MS ? name : []
     })
+  }
+
+  /** Lists the members, running or lost, that have offered us writes that have not arrived. */
+  unfinished(peers: Peers): string[] {
+    const isUnmet = (offer?: Offer): boolean => offer !== undefined && !this.hasReceived(offer)
+    return [
+      ...this.lostNames.filter((name) => isUnmet(this.lost.get(name)?.offer)),
+      ...peers.all.filter((peer) => isUnmet(this.offers.get(peer))).map(({ name }) => name),
+    ]
+  }
+
+  /**
+   * Records a peer's `unfinished` list. If a source goes away before it has made us an offer, only
+   * that list shows whether the peer has just a part of its keys.
+   */
+  reportedUnfinished(peer: ReplicaPeer, names: readonly string[] = []): void {
+    for (const name of this.unfinishedAt.get(peer) ?? []) {
+      const source = this.lost.get(name)
+      // The peer has finished that copy, so it is worth another try.
+      if (source?.offer === undefined && !names.includes(name)) source?.tried.delete(peer)
+    }
+    this.unfinishedAt.set(peer, names)
   }
 
   /** Stops waiting for the keys of a lost source. Returns whether we were waiting for them. */

@@ -102,8 +102,10 @@ export class ReplicaResponder {
     const seen = wantsHistory ? history.list() : []
     const responder = this.evidence(request)
     const evidence = responder && { ...responder, writes: this.firstWrites(sums) }
-    const copied = request >= WANTS_COPIED ? this.core.sources.copied(this.core.peers) : undefined
-    return { type: 'differences', request, groups, history: seen, evidence, copied }
+    const { peers, sources } = this.core
+    const copied = request >= WANTS_COPIED ? sources.copied(peers) : undefined
+    const unfinished = copied && sources.unfinished(peers)
+    return { type: 'differences', request, groups, history: seen, evidence, copied, unfinished }
   }
 
   /**

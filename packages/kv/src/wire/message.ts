@@ -87,6 +87,8 @@ const bodies = {
     copied: optional(
       list(record({ name: text(kvLimits.nameBytes), firstMs: uint(), lastMs: uint() }), 3),
     ),
+    /** The members whose keys the responder has copied only in part. It comes with `copied`. */
+    unfinished: optional(list(text(kvLimits.nameBytes))),
   }),
   /**
    * Asks for the writes that the sender lacks in some leaves of the hash tree. For each leaf, it

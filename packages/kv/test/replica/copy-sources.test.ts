@@ -11,6 +11,19 @@ function replica() {
   return { sources, catchUp, report: () => sources.copied(new Map()) }
 }
 
+it('a source that made no offer is replaced only once the peer has finished copying it', () => {
+  const { sources } = replica()
+  const peer = { name: 'peer', sum: 1 }
+  sources.interrupted({ name: 'source', isCopied: false, sum: 2 })
+  const lostAfter = (unfinished) => {
+    sources.reportedUnfinished(peer, unfinished)
+    sources.caughtUp(peer)
+    return sources.lostNames
+  }
+  expect(lostAfter(['source'])).toEqual(['source'])
+  expect(lostAfter([])).toEqual([])
+})
+
 describe("a replica's report of the members that it has copied", () => {
   it('covers the period in which it kept up with a member', () => {
     const { catchUp, report } = replica()

@@ -118,6 +118,36 @@ describe('Two members that have lost their only source keep waiting', () => {
   })
 })
 
+describe('If a source crashes while a member is still copying from another new member', () => {
+  function crashBeforeOffer(holders) {
+    const { world, source, newcomers, held, watch } = scene(1, { holders })
+    const [first, second] = newcomers
+    const others = world.nodes.slice(1, holders)
+    for (const node of others) node.crash()
+    first.restart()
+    while (held(first) === 0) world.run(1)
+    source.pausedUntil = world.now + 60_000
+    second.restart()
+    second.replica.memberUp(second.instant, source.name)
+    while (held(second) === 0) world.run(1)
+    // The source's status arrives during that copy, so no comparison with the source begins.
+    second.replica.peers.get(source.name).sum = source.replica.state.entries.total
+    source.pausedUntil = 0
+    source.crash()
+    return { watch, holder: others[0] ?? source }
+  }
+
+  it.each([
+    ['the source', 1],
+    ['another member with the keys', 2],
+  ])('both wait until %s returns', (_, holders) => {
+    const { watch, holder } = crashBeforeOffer(holders)
+    expect(watch(8_000)).toEqual(['interrupted', 'interrupted'])
+    holder.restart()
+    expect(watch(5_000)).toEqual(['copied', 'copied'])
+  })
+})
+
 it('a leaf that was fetched from a lost source, and has become empty since, is not awaited', () => {
   const { world, source, newcomers, held } = scene(1, { holders: 2 })
   const [[node], other] = [newcomers, world.nodes[1]]
