@@ -58,7 +58,13 @@ it.each([
     const [transport, other] = await Promise.all(
       [1, 2].map((port) => network.transport({ host, port })),
     )
-    const list = await start({ transport, pushPullIntervalMs: 100, crashWatch: false })
+    // A late answer to a probe would cause a connection too.
+    const list = await start({
+      transport,
+      probeIntervalMs: 600_000,
+      pushPullIntervalMs: 100,
+      crashWatch: false,
+    })
     const dial = transport.dial.bind(transport)
     let dials = 0
     transport.dial = (...given) =>

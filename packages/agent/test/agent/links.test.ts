@@ -3,10 +3,20 @@ import { anything, connectCluster } from 'hearsay/internal'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { peersOf } from '../../src/daemon/network/links.ts'
 
+/** On a loaded machine, no join may time out, and no probe may fail. */
+const longTimeouts = { tcpTimeoutMs: 60_000, probeIntervalMs: 600_000 }
+
 async function agentOf(name: string, key?: Uint8Array) {
   const keyring = key === undefined ? {} : { keyring: new Keyring([key]) }
   const bind = { host: '127.0.0.1', port: 0 }
-  const list = await Memberlist.create({ ...local(), ...keyring, name, bind, label: 'shop' })
+  const list = await Memberlist.create({
+    ...local(),
+    ...longTimeouts,
+    ...keyring,
+    name,
+    bind,
+    label: 'shop',
+  })
   const warnings: string[] = []
   const logger = { debug() {}, info() {}, error() {}, warn: (text) => warnings.push(text) }
   const { cluster, node } = await connectCluster(list, { logger })
@@ -43,5 +53,7 @@ test('An agent logs a request that is too large to send, but not one that gets n
   await until(() => a.links.names.includes('b'))
   await a.links.ask('b', 'unhandled', 1, 30_000)
   await a.links.ask('b', 'large', new Uint8Array(17 * 1_048_576), 30_000)
-  expect(a.warnings).toEqual([expect.stringMatching(/request large to b failed.* not 17825792/)])
+  // A loaded machine may cause other warnings.
+  const aboutRequests = a.warnings.filter((text) => /request (large|unhandled)/.test(text))
+  expect(aboutRequests).toEqual([expect.stringMatching(/request large to b failed.* not 17825792/)])
 })

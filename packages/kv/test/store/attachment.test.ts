@@ -9,9 +9,12 @@ afterEach(async () => {
   for (const each of open.splice(0).reverse()) await each[Symbol.asyncDispose]()
 })
 
+/** A member that has shut down must not be declared failed while its last writes are under way. */
+const settings = { ...local(), tcpTimeoutMs: 60_000, probeIntervalMs: 600_000, crashWatch: false }
+
 async function member(name: string): Promise<{ list: Memberlist; store: KeyValueStore }> {
   const store = await openNativeStore()
-  const list = await Memberlist.create({ ...local(), name, bind: { host: '127.0.0.1', port: 0 } })
+  const list = await Memberlist.create({ ...settings, name, bind: { host: '127.0.0.1', port: 0 } })
   open.push(list, store)
   return { list, store }
 }

@@ -12,7 +12,7 @@ afterEach(async () => {
 
 async function member(name: string, options: MemberlistOptions = {}): Promise<Memberlist> {
   const bind = { host: '127.0.0.1', port: 0 }
-  const list = await Memberlist.create({ ...local(), ...options, name, bind })
+  const list = await Memberlist.create({ ...local(), tcpTimeoutMs: 60_000, bind, ...options, name })
   open.push(list)
   return list
 }
@@ -123,7 +123,9 @@ describe('MemberLinks', () => {
   })
 
   it('use the gossip port + 1000, or another port if that is taken', async () => {
-    const [a, b] = [await member('a'), await member('b')]
+    // On 127.0.0.1, a connection of another test may have that port. Only Linux has more addresses.
+    const bind = { host: process.platform === 'linux' ? '127.46.79.49' : '127.0.0.1', port: 0 }
+    const [a, b] = [await member('a', { bind }), await member('b', { bind })]
     const beside = a.bound.port + 1_000
     const first = await linked(a)
     const { port } = first

@@ -6,9 +6,18 @@ const MIB = 1024 * 1024
 const never = () => new Promise(() => {})
 const codeOf = (call) => call.then(String, ({ code }) => code)
 
+/** On a loaded machine, no join may time out, and no probe may fail. */
+const longTimeouts = { tcpTimeoutMs: 60_000, probeIntervalMs: 600_000 }
+
 async function member(name) {
   const bind = { host: '127.0.0.1', port: 0 }
-  const list = await Memberlist.create({ ...local(), gossipIntervalMs: 10, name, bind })
+  const list = await Memberlist.create({
+    ...local(),
+    ...longTimeouts,
+    gossipIntervalMs: 10,
+    name,
+    bind,
+  })
   onTestFinished(() => list.shutdown())
   const links = await MemberLinks.open(list, { port: 0 })
   links.handle('greet', async (bytes, { from }) => `${bytes.toString()}, ${from}`)
@@ -164,7 +173,7 @@ describe('a request', () => {
   it('is still answered by a member that is closing', { tags: 'slow' }, async () => {
     const { a, b } = await pair()
     const held = hold(b.links)
-    const result = codeOf(a.links.request('b', 'held'))
+    const result = codeOf(a.links.request('b', 'held', '', { timeoutMs: 60_000 }))
     const { reply } = await held
     setTimeout(() => reply('late'), 500)
     await b.list.close()
