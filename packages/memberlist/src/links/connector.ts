@@ -146,6 +146,7 @@ export class Connector {
     const isPossible = peer.isPresent && !this.isLeaving && now >= peer.retryAt
     if (!isPossible || peer.attempt !== undefined) return
     if (this.attempts.size >= this.options.limits.attempts || !this.needsConnection(peer)) return
+    if (this.isTheirTurn(now, peer)) return
     peer.awaitedSince ??= now
     peer.attempt = { peer, since: now, awakeSince: now, blocks: 0, connection: undefined }
     this.attempts.add(peer)
@@ -315,7 +316,11 @@ export class Connector {
     if (hello.to !== name || hello.from === name || this.isLeaving) return false
     const peer = this.peer(hello.from)
     peer.notedAt = now
-    const { attempt } = peer
+    const { attempt, link } = peer
+    // Our dial has won, but the peer does not know that yet. Its own dial would replace the link,
+    // and lose the requests that we have written to it.
+    const hasWon = link?.instanceId === hello.instanceId && !link.hasSubscribed
+    if (hasWon && name < peer.name && now - link.openedAt < OUR_TURN_MS) return false
     if (attempt !== undefined && name < peer.name) {
       if (this.isOurTurn(now, attempt)) return false
       // The peer's dial has reached us while ours has not succeeded, so abandon our dial. The peer
@@ -338,6 +343,20 @@ export class Connector {
   private isOurTurn(now: number, { peer, since, blocks, opensAt }: DialAttempt): boolean {
     const isBusy = blocks > 0 && blocks < DIAL_STEPS
     return isBusy || opensAt !== undefined || now - (peer.awaitedSince ?? since) < OUR_TURN_MS
+  }
+
+  /**
+   * Whether we have just welcomed a dial of the peer, over which ours would have priority. If we
+   * dialled now, each side could open a different connection, and close the other.
+   */
+  private isTheirTurn(now: number, peer: Peer): boolean {
+    if (this.options.name > peer.name) return false
+    for (const connection of this.greeting) {
+      if (connection.peer !== peer || now - connection.since >= OUR_TURN_MS) continue
+      this.hooks.wakeAfter(now, this.options.limits.retryMs)
+      return true
+    }
+    return false
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {

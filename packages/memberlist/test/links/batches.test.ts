@@ -142,12 +142,28 @@ describe('batching within one turn of the event loop', () => {
 
   it('sends a request exactly once over the next link if the current link breaks before the request is written', () => {
     const { network, a, b } = linked()
-    // If both sides dial at once, the next link may itself be replaced after the request is written.
-    network.walled.add('a')
     a.ask('b', 'r1')
     for (const end of [...a.ends, ...b.ends]) end.reset()
     network.run(1_000)
     expect([a.answers, b.requests.length]).toEqual([['r1, says b'], 1])
+  })
+
+  it('loses no request of either side if both dial at once', { tags: 'slow' }, () => {
+    for (let seed = 1; seed <= 150; seed++) {
+      const network = new Network(seed)
+      const [a, b] = network.meet('a', 'b')
+      for (const text of ['first link', 'next link']) {
+        for (const end of [...a.ends, ...b.ends]) end.reset()
+        a.ask('b', text)
+        b.ask('a', text)
+        network.run(1_000)
+      }
+      expect([seed, a.answers, b.answers]).toEqual([
+        seed,
+        ['first link, says b', 'next link, says b'],
+        ['first link, says a', 'next link, says a'],
+      ])
+    }
   })
 
   it('sends a queued one-way message before the goodbye frame that closes the link', () => {
