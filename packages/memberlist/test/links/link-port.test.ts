@@ -67,6 +67,18 @@ async function side(
   return { port, number, keyring, accepted }
 }
 
+it.each([
+  ['darwin', true],
+  ['linux', false],
+])('on %s, a TCP connection from our own address counts as local: %s', async (name, isLocal) => {
+  needs('abstract sockets')
+  const [from, to] = [await side([one]), await side([one])]
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue(name)
+  open.push({ close: () => platform.mockRestore() })
+  const pipes = await Promise.all([dial(from, to), to.accepted()])
+  expect(pipes.map((pipe) => pipe?.isLocal)).toEqual([isLocal, isLocal])
+})
+
 function dial(from: Side, to: Side, attempt = 0): Promise<SocketPipe | undefined> {
   return new Promise((resolve) => {
     from.port.dial(HOST, to.number, attempt, resolve)

@@ -116,7 +116,8 @@ export class LinkPort implements LinkSockets {
       if (connected === undefined) socket.destroy()
       const keyId = secret.keyId.toString('hex')
       done(
-        connected && new SocketPipe(connected, keyId, name, socket, 'path' in address),
+        connected &&
+          new SocketPipe(connected, keyId, name, socket, staysOnMachine(socket, 'path' in address)),
         errorCode,
       )
     }
@@ -163,8 +164,10 @@ export class LinkPort implements LinkSockets {
     await Promise.all(closed)
   }
 
-  private newServer(isLocal: boolean): Server {
-    return createServer((socket) => this.admit(socket, isLocal)).unref()
+  private newServer(isUnixSocket: boolean): Server {
+    return createServer((socket) =>
+      this.admit(socket, staysOnMachine(socket, isUnixSocket)),
+    ).unref()
   }
 
   private hold(socket: Socket): void {
@@ -243,6 +246,15 @@ export class LinkPort implements LinkSockets {
       return
     }
   }
+}
+
+/**
+ * On Linux, members of one machine use Unix sockets, so TCP from our own address probably comes
+ * through a proxy.
+ */
+function staysOnMachine(socket: Socket, isUnixSocket: boolean): boolean {
+  if (process.platform === 'linux') return isUnixSocket
+  return socket.remoteAddress === socket.localAddress
 }
 
 /**
