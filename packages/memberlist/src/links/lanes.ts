@@ -15,10 +15,14 @@ export interface Pipe {
    */
   write(frame: Uint8Array): void
   close(): void
-  /** Whether the connection is a Unix socket, so that there is no line to share. */
+  /** Whether the connection stays on this machine, so that there is no line to share. */
   readonly isLocal?: boolean
   /** Limits the size of TLS records. The peer can read nothing of a record until it has all of it. */
   limitRecords?(bytes: number): void
+  /** Whether bytes that the window has delayed are still waiting for their turn to be written. */
+  readonly isDelaying?: boolean
+  /** Sets `isDelaying` until the socket has all frames so far. The pipe then reports `drained`. */
+  markDelayed?(): void
 }
 
 /** The link that the lanes belong to. */
@@ -139,6 +143,7 @@ export class Lanes {
       ) {
         const bytes = lane.take(lane.first, partBytes)
         this.emit(now, bytes)
+        if (lane === this.topics) this.pipe.markDelayed?.()
         left -= bytes.length
         this.spareBytes = SPARE_BYTES
         skipped = -1
@@ -154,7 +159,11 @@ export class Lanes {
   /** Whether the log entry at this offset, or an earlier one, is still waiting for the window. */
   holds(offset: number): boolean {
     const { first } = this.topics
-    return first !== undefined && first.offset <= offset
+    return (first !== undefined && first.offset <= offset) || this.pipe.isDelaying === true
+  }
+
+  get hasMessages(): boolean {
+    return this.topics.first !== undefined
   }
 
   /** Whether the topics' lane should get no more frames for now. */

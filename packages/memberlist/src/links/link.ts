@@ -288,7 +288,9 @@ export class Link {
 
   /** Also corrects the round trip of the handshake, during which either process was often busy. */
   probeAnswered(now: number): void {
-    if (++this.probesAnswered === this.probesSent) this.window.timed(now - this.probedAt)
+    if (++this.probesAnswered !== this.probesSent) return
+    this.window.timed(now - this.probedAt)
+    this.connection.pipe.limitRecords?.(this.window.recordBytes)
   }
 
   /**
@@ -341,16 +343,20 @@ export class Link {
     if (!window.confirm(now, number, isWaiting)) return false
     if (window.isSlow) this.movedSlowly(now)
     else if (isWaiting) this.peer.movedAt = now
-    this.connection.pipe.limitRecords?.(window.recordBytes)
     // A window that has shrunk may be filled by the bytes after the last checkpoint.
     if (window.needsCheckpoint) this.checkpoint(now)
-    lanes.advance(now)
+    this.useWindow(now)
     return true
   }
 
   /** Ignores the window from now on. When a process exits, only what its kernel has still arrives. */
   sendAll(now: number): void {
     this.window.lift()
+    this.useWindow(now)
+  }
+
+  /** Sends what fits after the window has changed. */
+  useWindow(now: number): void {
     this.connection.pipe.limitRecords?.(this.window.recordBytes)
     this.lanes.advance(now)
   }

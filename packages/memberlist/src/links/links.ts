@@ -57,8 +57,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
 
 /** The longest time between two checks of all peers. */
 const WATCH_MS = 1_000
-/** On a slow line, headers, retransmissions and gossip may leave only this share for our data. */
-const PAYLOAD_SHARE = 0.5
+/** On a slow line, the headers of TCP and TLS leave about this share for our data. */
+const PAYLOAD_SHARE = 0.875
 
 export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
   /** Overrides the limits, so that tests can use smaller ones. */
@@ -372,11 +372,13 @@ export class Links {
   }
 
   private watchWindow(now: number, link: Link): void {
-    if (link.window.blockedInMs(now) > 0) return
+    // A starting process is slow in the handshake, so a new link may only seem to be distant.
+    if (!link.hasLasted && !link.window.isNear) link.probe(now)
+    if (link.window.blockedInMs(now, link.lanes.hasMessages) > 0) return
     // Another link may be filling a line that the two share, which would explain the silence too.
     for (const other of this.connector.peers.values()) if (other.link?.isSlow) return
     link.window.widen()
-    link.lanes.advance(now)
+    link.useWindow(now)
   }
 
   private watchUse(now: number, link: Link): void {

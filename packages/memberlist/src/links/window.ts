@@ -21,6 +21,8 @@ const SAMPLE_MS = 125
 const MAX_ROUND_TRIP_MS = 1_000
 /** If the whole first window is confirmed within this time, the line is fast. */
 const BURST_MS = 10
+/** The window to a nearby peer grows to this multiple of such a burst. */
+const NEAR_GROWTH = 8
 /** The line keeps up if this share of the awaited bytes is confirmed during a sample. */
 const KEPT_UP_SHARE = 0.75
 const PIECES_PER_WINDOW = 8
@@ -73,8 +75,12 @@ export class LinkWindow {
     this.limits = limits
     this.roundTripMs = isLocal ? 0 : Math.min(roundTripMs, MAX_ROUND_TRIP_MS)
     this.bytes = isLocal ? limits.maxWindowBytes : limits.firstWindowBytes
-    if (this.roundTripMs > NEAR_MS) this.bytes /= 2
+    if (!this.isNear) this.bytes /= 2
     if (isLocal) this.lift()
+  }
+
+  get isNear(): boolean {
+    return this.roundTripMs <= NEAR_MS
   }
 
   get hasRoom(): boolean {
@@ -116,16 +122,19 @@ export class LinkWindow {
   }
 
   /**
-   * The time left until we take a nearby peer that confirms nothing for blocked, and should `widen`
+   * The time left until we take a peer that confirms nothing for blocked, and should `widen`
    * the window. The peer's kernel can then collect our data until its event loop runs again.
+   *
+   * A distant peer may also be silent because its line is thin. We take that risk only for published
+   * messages, whose publisher is about to be told that they were sent, and may then exit.
    */
-  blockedInMs(now: number): number {
+  blockedInMs(now: number, hasMessages: boolean): number {
     const { waitingBytes } = this.limits
     const oldest = this.checkpoints.at(0)
     const mayWiden =
       !this.wasSlow &&
       hasKeptUp(this.sample) &&
-      this.roundTripMs <= NEAR_MS &&
+      this.roundTripMs <= (hasMessages ? BLOCKED_MS / 2 : NEAR_MS) &&
       this.bytes < waitingBytes
     if (oldest === undefined || this.hasRoom || !mayWiden) return Number.POSITIVE_INFINITY
     return Math.max(0, Math.ceil(Math.max(oldest.sentAt, this.sample.since) + BLOCKED_MS - now))
@@ -141,6 +150,8 @@ export class LinkWindow {
   }
 
   timed(roundTripMs: number): void {
+    if (roundTripMs <= NEAR_MS && !this.isNear && !this.wasSlow)
+      this.resize(Math.max(this.bytes, this.limits.firstWindowBytes))
     this.roundTripMs = Math.min(this.roundTripMs, roundTripMs)
   }
 
@@ -172,11 +183,13 @@ export class LinkWindow {
     // If there was too little data to fill the window, the line was not the limit.
     const isDrained = this.checkpoints.length === 0 && !isWaiting
     if (isDrained || (isKeptUp && hasKeptUp(this.former))) this.saturation = undefined
-    // Skip the first doublings on a fast line, since each costs a busy process a long turn.
+    // Skip doublings on a fast line, since each costs a busy process a long turn.
     const isBurst =
       now - sample.since <= BURST_MS && sample.bytes >= KEPT_UP_SHARE * limits.firstWindowBytes
-    if (isKeptUp && isBurst && !this.wasSlow)
-      this.resize(Math.max(this.bytes, 2 * limits.partBytes))
+    if (isKeptUp && isBurst && !this.wasSlow && this.saturation === undefined) {
+      const nearBytes = this.isNear ? NEAR_GROWTH * sample.bytes : 0
+      this.resize(Math.max(this.bytes, 2 * limits.partBytes, nearBytes))
+    }
     return true
   }
 

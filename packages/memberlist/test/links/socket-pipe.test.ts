@@ -79,6 +79,32 @@ describe('an encrypted pipe whose records are limited', () => {
     expect(await writeSizes(2_000, 0)).toEqual([2_000, 2_000, 2_000])
   })
 
+  it('does not split a write of up to two records', async () => {
+    expect(await writeSizes(3_000, 0)).toEqual([6_000])
+  })
+
+  it.each([
+    ['that it splits', 6, false],
+    ['that the window has delayed', 1, true],
+  ])('reports when the socket has all frames %s', async (_kind, frames, isDelayed) => {
+    vi.spyOn(performance, 'eventLoopUtilization').mockReturnValue({ active: 0 })
+    let written = 0
+    const write = (bytes, _encoding, done) => {
+      written += bytes.length
+      setImmediate(() => done())
+    }
+    const methods = { setTimeout: vi.fn(), setNoDelay: vi.fn(), unref: vi.fn() }
+    const pipe = new SocketPipe(Object.assign(new Writable({ write }), methods), '', 'name')
+    const reported = new Promise((resolve) => {
+      pipe.start({ drained: () => pipe.isDelaying || resolve(written) })
+    })
+    pipe.limitRecords(2_000)
+    for (let count = 0; count < frames; count++) pipe.write(Buffer.alloc(1_000))
+    if (isDelayed) pipe.markDelayed()
+    expect(pipe.isDelaying).toBe(true)
+    expect(await reported).toBe(1_000 * frames)
+  })
+
   it('writes the rest at once if turns of the event loop are long', async () => {
     expect(await writeSizes(2_000, 50)).toEqual([2_000, 4_000])
   })

@@ -97,11 +97,11 @@ describe('a transfer on a slow line', () => {
     expect(end.isOpen).toBe(true)
   })
 
-  it('causes one warning with the rate if the line is below the limit, and still ends', () => {
-    const { network, a, b } = behindLine(24)
+  it.each([24, 56])('causes one warning with the rate at %i kbit/s, and still ends', (rate) => {
+    const { network, a, b } = behindLine(rate)
     a.publish('t', text(200_000))
     network.run(90_000)
-    expect(a.slow).toEqual([{ peer: 'b0', kbitPerSecond: expect.closeTo(24, -1) }])
+    expect(a.slow).toEqual([{ peer: 'b0', kbitPerSecond: expect.closeTo(rate, -1) }])
     expect(b.delivered).toHaveLength(2)
   })
 
@@ -152,6 +152,55 @@ describe('a fast line', () => {
     a.block(5_000)
     network.run(100)
     expect(b.delivered).toHaveLength(2)
+  })
+
+  it.each([1, 15, 75])('needs nothing more either if a subscriber %i ms away is blocked', (ms) => {
+    const { network, a, b, msUntil } = behindLine(100_000, { delayMs: ms })
+    b.block(1_800)
+    for (let count = 0; count < 120; count++) a.publish('t', text(1_000))
+    msUntil(() => a.settled.length === 121)
+    a.block(5_000)
+    network.run(2_000)
+    expect(b.delivered).toHaveLength(121)
+  })
+
+  it('completes no publish while its pipe still delays what the window has released', () => {
+    const { network, a } = behindLine(1_000_000)
+    const { connection } = a.links.connector.peer('b0').link
+    connection.pipe.markDelayed = () => (connection.pipe.isDelaying = true)
+    a.publish('t', text(60_000))
+    network.run(500)
+    expect(a.settled).toHaveLength(1)
+    connection.pipe.isDelaying = false
+    a.links.drained(network.now, connection)
+    expect(a.settled).toHaveLength(2)
+  })
+
+  it('takes a whole first window from both sides, although they were blocked in the handshake', () => {
+    const network = new Network(1, {}, [1, 1])
+    const [a, b] = network.meet('a', 'b')
+    b.block(300)
+    a.ask('b', 'one')
+    network.run(100)
+    a.block(500)
+    network.run(3_000)
+    for (const [from, to] of [
+      [a, b],
+      [b, a],
+    ]) {
+      from.ask(to.name, text(15_000))
+      expect(from.links.connector.peer(to.name).link.hasSentAllParts).toBe(true)
+    }
+  })
+
+  it('carries a first megabyte in three turns of a busy sender', () => {
+    const { network, a, b } = behindLine(1_000_000, { delayMs: 1 })
+    for (let count = 0; count < 100; count++) a.publish('t', text(10_000))
+    for (let turn = 0; turn < 3; turn++) {
+      a.block(200)
+      network.run(200.5)
+    }
+    expect(b.delivered).toHaveLength(101)
   })
 
   it('lets no request overtake earlier small messages', () => {

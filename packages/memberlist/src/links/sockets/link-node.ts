@@ -485,8 +485,9 @@ function stallingText(peer: string, host: string): string {
 
 function slowText(peer: string, host: string, kbitPerSecond: number): string {
   return (
-    `The line to ${peer} at ${host} is too slow: it carries about ${Math.ceil(kbitPerSecond)} kbit/s of our data, and ` +
-    `hearsay needs ${linkLimits.minKbitPerSecond} kbit/s for each peer. Requests may time out, and leases may be lost. ` +
+    `The line to ${peer} at ${host} is slow: it carries only about ${Math.ceil(kbitPerSecond)} kbit/s of our data, and ` +
+    `hearsay needs ${linkLimits.minKbitPerSecond} kbit/s for each peer, headers included. ` +
+    'While it is full, members may be suspected, requests may time out, and leases may be lost. ' +
     'Send less data, or give this machine more bandwidth.'
   )
 }

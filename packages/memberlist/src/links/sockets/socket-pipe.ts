@@ -19,6 +19,8 @@ export class SocketPipe implements LinkPipe {
   private splitAtMs: number | undefined
   /** Until this time, the queue is written all at once. */
   private wholeUntil = 0
+  /** The offset in the connection's output up to which bytes count as delayed. */
+  private delayedOffset = 0
   /**
    * A secret identifier of this connection, which only its two ends know. It is undefined if the
    * connection is not encrypted.
@@ -35,7 +37,7 @@ export class SocketPipe implements LinkPipe {
   private queue: Uint8Array[] = []
   private queuedBytes = 0
   private isWriting = false
-  /** Whether the queue has reached its limit, so that the handler expects a call of `drained`. */
+  /** Whether the queue was full or delayed, so that the handler expects a call of `drained`. */
   private wasFull = false
   private handler: PipeHandler | undefined
   /**
@@ -80,6 +82,16 @@ export class SocketPipe implements LinkPipe {
     if (this.name !== undefined) this.recordBytes = bytes
   }
 
+  get isDelaying(): boolean {
+    return this.sentBytes < this.delayedOffset
+  }
+
+  markDelayed(): void {
+    if (this.isLocal) return
+    this.delayedOffset = this.sentBytes + this.queuedBytes
+    this.wasFull ||= this.isDelaying
+  }
+
   /**
    * Writes a frame, normally at once. While a write is in progress, further frames are queued and
    * then sent together.
@@ -93,6 +105,7 @@ export class SocketPipe implements LinkPipe {
     if (this.isClosing) return
     this.queue.push(frame)
     this.queuedBytes += frame.length
+    if (this.needsSplit) this.markDelayed()
     if (!this.isWriting) {
       this.isWriting = true
       if (this.name === undefined) this.flushUnlessStale()
@@ -186,6 +199,16 @@ export class SocketPipe implements LinkPipe {
   }
 
   /**
+   * Whether the queue is too long for one record. A write of up to two records stays whole, because
+   * a link in steady use fills that much of its window, and its process may block after any write.
+   */
+  private get needsSplit(): boolean {
+    const { recordBytes } = this
+    if (recordBytes >= MAX_RECORD_BYTES) return false
+    return this.queuedBytes > (this.splitAtMs === undefined ? 2 : 1) * recordBytes
+  }
+
+  /**
    * Writes about `recordBytes` of the queue, which TLS makes one record. The rest follows in later
    * turns of the event loop, unless those are long. `setMaxSendFragment` is no alternative, because
    * OpenSSL never raises that limit again.
@@ -195,8 +218,7 @@ export class SocketPipe implements LinkPipe {
     if (this.busyMs - (this.splitAtMs ?? this.busyMs) >= TOO_BUSY_TO_SPLIT.turnMs) {
       this.wholeUntil = systemClock.now() + TOO_BUSY_TO_SPLIT.forMs
     }
-    const isTooLong = recordBytes < MAX_RECORD_BYTES && queuedBytes > recordBytes
-    if (!isTooLong || systemClock.now() < this.wholeUntil) {
+    if (!this.needsSplit || systemClock.now() < this.wholeUntil) {
       this.flush()
       return
     }
@@ -245,7 +267,7 @@ export class SocketPipe implements LinkPipe {
     if (error) return
     if (this.wasFull) {
       this.handler?.drained()
-      this.wasFull = this.waitingBytes >= linkLimits.waitingBytes
+      this.wasFull = this.waitingBytes >= linkLimits.waitingBytes || this.isDelaying
     }
     this.isWriting = this.queuedBytes > 0
     if (this.isWriting) this.flushUnlessStale()

@@ -136,7 +136,7 @@ export class LinkTopics {
    */
   pump(now: number, link: Link, besideBytes = 0): void {
     this.publisher.pump(now, link, besideBytes)
-    const blockedInMs = link.window.blockedInMs(now)
+    const blockedInMs = link.window.blockedInMs(now, link.lanes.hasMessages)
     if (blockedInMs > 0) this.alarm.watchAfter(now, blockedInMs)
     if (!this.connector.isLeaving || link.sentBye) return
     // We know which messages a peer needs only after it has sent its subscriptions.
