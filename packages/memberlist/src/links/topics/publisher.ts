@@ -45,6 +45,8 @@ export class Publisher {
   private readonly topics = new SegmentedMap<string, LinkTopic>()
   private sweep: Iterator<LinkTopic, undefined> | undefined
   private readonly subscriptions = new WeakMap<Link, PeerSubscriptions>()
+  /** The highest `lastSerial` of the closed links to each peer's latest process. */
+  private readonly former = new WeakMap<Peer, { instanceId: string; serial: number }>()
   private readonly loops: SlicedLoops
   private readonly budget: Budget
   /** The links on which we discarded some of the peer's subscriptions for lack of memory. */
@@ -107,11 +109,15 @@ export class Publisher {
     if (former !== undefined) this.unsubscribe(link, former.id)
     const topic = this.topic(name)
     // Include the messages that were published while the announcement was in flight.
-    const since = now - elapsedMs - link.roundTripMs
+    // A blocked thread can inflate the round trip by seconds. That must not repeat the messages
+    // that an earlier subscription got on an earlier link.
+    const formerSerial = this.formerSerial(link)
+    const isSince = ({ publishedAt, serial }: LoggedRun): boolean =>
+      publishedAt >= now - elapsedMs - (serial > formerSerial ? link.roundTripMs : link.allowanceMs)
     const isOrdered = link.keepsOrder && !topic.isIndependent
     const lastSerial = isOrdered ? link.lastSerial : 0
     const beginning = topic.begin((run) =>
-      have === undefined ? run.publishedAt >= since && run.serial > lastSerial : run.last > have,
+      have === undefined ? isSince(run) && run.serial > lastSerial : run.last > have,
     )
     // A peer that reconnects reports the last message that it received on this topic (`have`).
     // Treat that message as sent on this link. Otherwise a later subscription could replay older
@@ -170,6 +176,8 @@ export class Publisher {
   closed(now: number, link: Link): void {
     const subscriptions = this.subscriptionsOf(link).byId.values()
     this.loops.each(now, subscriptions, (subscription) => this.remove(subscription))
+    const serial = Math.max(link.lastSerial, this.formerSerial(link))
+    this.former.set(link.peer, { instanceId: link.instanceId, serial })
     this.incomplete.delete(link)
     this.subscriptions.delete(link)
     this.log.ring.forget(link)
@@ -187,6 +195,11 @@ export class Publisher {
 
   subscriptionCount(link: Link): number {
     return this.subscriptionsOf(link).byId.size
+  }
+
+  private formerSerial({ peer, instanceId }: Link): number {
+    const former = this.former.get(peer)
+    return former?.instanceId === instanceId ? former.serial : 0
   }
 
   private remove({ topic, link }: PeerSubscription): void {
