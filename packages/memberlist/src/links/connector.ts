@@ -202,7 +202,10 @@ export class Connector {
       connection.instanceId = frame.instanceId
       connection.version = frame.version
       if (peer.link?.instanceId === frame.instanceId) {
-        const waitMs = this.options.limits.replaceAfterMs + peer.link.allowanceMs
+        // A link that has not answered since it was idle has most likely been dropped.
+        const { allowanceMs, unprovenAfter } = peer.link
+        const waitMs =
+          this.options.limits.replaceAfterMs + (unprovenAfter === undefined ? allowanceMs : 0)
         peer.attempt.opensAt = now + waitMs
         this.hooks.wakeAfter(now, waitMs)
       } else this.open(now, connection, peer)

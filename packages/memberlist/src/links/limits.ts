@@ -136,7 +136,7 @@ export const linkLimits = {
   reportMs: 8_000,
   /**
    * How long we still wait for an unresponsive link to answer, once a replacement connection is
-   * ready. The link's round-trip time is added, up to `probeAfterMs`.
+   * ready. Unless the link was idle, its round-trip time is added, up to `probeAfterMs`.
    */
   replaceAfterMs: 150,
   /**

@@ -3,8 +3,8 @@ import { Network } from './network.ts'
 
 const seeds = [1, 2, 3, 4, 5, 6]
 
-function idle(seed = 1, { version = 6, isWatched = false } = {}) {
-  const network = new Network(seed)
+function idle(seed = 1, { version = 6, isWatched = false, delayMs = [1, 20] } = {}) {
+  const network = new Network(seed, {}, delayMs)
   network.versions.set('b', version)
   const [a, b] = network.meet('a', 'b')
   a.mayIdle = true
@@ -84,6 +84,14 @@ describe('after a firewall has dropped an idle connection', () => {
       network.run(2_000)
       expect(b.log('t')).toEqual(['first', 'second'])
     }
+  })
+
+  it('a request to a peer in another region is answered within 2 s', () => {
+    const { network, a, forget } = idle(1, { delayMs: [110, 110] })
+    forget()
+    a.ask('b', 'one')
+    network.run(2_000)
+    expect(a.answers).toEqual(['one, says b'])
   })
 
   it('requests are answered within 2 s, once and in order', () => {
