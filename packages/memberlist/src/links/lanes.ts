@@ -232,7 +232,9 @@ export class Lanes {
     if (lane === this.topics && this.trailing.hasBefore(serial))
       return this.waitingBytes > this.limits.windowBytes
     const topic = this.topics.first
-    return topic === undefined || topic.serial >= serial || topic.isLarge || this.link.window.isSlow
+    if (topic === undefined || topic.serial >= serial || topic.isLarge) return true
+    // A thin line seems to keep up for a second now and then, which is too long for a lock to wait.
+    return lane === this.unordered ? this.link.window.wasSlow : this.link.window.isSlow
   }
 
   private emit(now: number, frame: Uint8Array): void {

@@ -25,6 +25,8 @@ const BURST_MS = 10
 const NEAR_GROWTH = 8
 /** The line keeps up if this share of the awaited bytes is confirmed during a sample. */
 const KEPT_UP_SHARE = 0.75
+/** After the window's last growth, the data that has waited for it is answered within this many. */
+const CATCH_UP_ROUND_TRIPS = 4
 const PIECES_PER_WINDOW = 8
 /** The smallest piece fits into one packet, together with its checkpoint. */
 const MIN_PIECE_BYTES = 1_024
@@ -53,6 +55,8 @@ const RATE_MS = 20_000
  * line spreads the confirmations out.
  */
 export class LinkWindow {
+  /** Whether `isSlow` has ever been true. */
+  wasSlow = false
   private bytes: number
   private sentBytes = 0
   private confirmedBytes = 0
@@ -65,7 +69,8 @@ export class LinkWindow {
    * proves nothing, since a thread may have been blocked or a packet lost.
    */
   private saturation: { readonly since: number; readonly offset: number } | undefined
-  private wasSlow = false
+  /** When the window last grew while data was waiting. Undefined once the line has been saturated. */
+  private grewAt: number | undefined = Number.NEGATIVE_INFINITY
   private isLifted = false
   /** The shortest round trip so far. */
   private roundTripMs: number
@@ -140,6 +145,12 @@ export class LinkWindow {
     return Math.max(0, Math.ceil(Math.max(oldest.sentAt, this.sample.since) + BLOCKED_MS - now))
   }
 
+  /** How much longer answers may be late because the window began narrower than the line. */
+  rampUpMs(now: number): number {
+    if (this.grewAt === undefined) return 0
+    return Math.max(0, this.grewAt + CATCH_UP_ROUND_TRIPS * this.roundTripMs - now)
+  }
+
   widen(): void {
     this.bytes = this.limits.waitingBytes
   }
@@ -174,7 +185,7 @@ export class LinkWindow {
     this.checkpoints.shift()
     this.timed(now - checkpoint.sentAt)
     if (now - this.sample.since >= this.roundTripMs + SAMPLE_MS) this.nextSample(now)
-    const { sample, limits } = this
+    const { sample, limits, bytes: before } = this
     sample.bytes += checkpoint.offset - this.confirmedBytes
     this.confirmedBytes = checkpoint.offset
     const isKeptUp = hasKeptUp(sample)
@@ -190,6 +201,7 @@ export class LinkWindow {
       const nearBytes = this.isNear ? NEAR_GROWTH * sample.bytes : 0
       this.resize(Math.max(this.bytes, 2 * limits.partBytes, nearBytes))
     }
+    if (isWaiting && this.bytes > before && this.grewAt !== undefined) this.grewAt = now
     return true
   }
 
@@ -197,6 +209,7 @@ export class LinkWindow {
     const { sample, former } = this
     if (!hasKeptUp(sample) && (this.saturation !== undefined || !hasKeptUp(former))) {
       this.saturation ??= { since: now, offset: this.confirmedBytes }
+      this.grewAt = undefined
       const best = Math.max(sample.bytes, former.bytes)
       const rate = (sample.bytes + former.bytes) / (now - former.since)
       this.resize(2 * (best > LOSS_BURST_BYTES ? best : rate * (this.roundTripMs + SAMPLE_MS)))

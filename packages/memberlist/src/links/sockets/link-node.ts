@@ -264,6 +264,11 @@ export class LinkNode {
     return this.links.liveness.stalledMs(this.clock.now(), name)
   }
 
+  /** How much longer the member's answers may be late because its link is still gaining speed. */
+  rampUpMs(name: string): number {
+    return this.links.connector.peers.get(name)?.link?.window.rampUpMs(this.clock.now()) ?? 0
+  }
+
   /** Like `canReach`, but also true for a member that is only slow to answer. */
   mayDeliver(name: string): boolean {
     return this.links.liveness.mayDeliver(name)
