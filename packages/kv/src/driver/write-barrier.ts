@@ -1,5 +1,4 @@
 import { kvLimits } from '../limits.ts'
-import { STALL_MS } from '../replica/core.ts'
 import { GROUPS, LEAVES_OF_GROUP } from '../replica/hash-tree.ts'
 import type { Write } from '../replica/write.ts'
 import type { ReplicaDriver } from './replica-driver.ts'
@@ -48,8 +47,13 @@ export class WriteBarrier {
    * local writes whose sequence numbers are above `mark`, and with false if the peer confirms
    * nothing for `timeoutMs`. It also resolves with true if the peer goes away or the driver
    * closes.
+   * @param graceMs returns how much longer to wait for a member once the timeout has passed
    */
-  wait(mark: number, timeoutMs: number): Map<string, Promise<boolean>> {
+  wait(
+    mark: number,
+    timeoutMs: number,
+    graceMs: (member: string) => number,
+  ): Map<string, Promise<boolean>> {
     const { driver } = this
     const { peers } = driver.replica
     driver.saver.save()
@@ -58,7 +62,7 @@ export class WriteBarrier {
       const receipts =
         this.receipts.get(peer) ?? new WriteReceipts(driver, this.lastWriteIn, peer.name, isPresent)
       this.receipts.set(peer, receipts)
-      return [peer.name, receipts.wait(mark, timeoutMs)] as const
+      return [peer.name, receipts.wait(mark, timeoutMs, () => graceMs(peer.name))] as const
     })
     return new Map(waits)
   }
@@ -124,7 +128,7 @@ class WriteReceipts {
    * A timeout does not stop the transfer, and a new call does not restart the countdown. So during
    * one outage only the first calls wait, and later calls fail at once.
    */
-  wait(mark: number, timeoutMs: number): Promise<boolean> {
+  wait(mark: number, timeoutMs: number, graceMs: () => number): Promise<boolean> {
     const { clock } = this.driver.runtime
     return new Promise((resolve) => {
       const end = (isConfirmed: boolean): void => {
@@ -133,7 +137,8 @@ class WriteReceipts {
         resolve(isConfirmed)
       }
       const done = (): void => end(true)
-      const leftMs = (): number => Math.max(0, this.movedAt + timeoutMs - clock.now())
+      const leftMs = (): number =>
+        Math.max(0, this.progressAt + timeoutMs - clock.now()) || graceMs()
       // The check is deferred by one turn: if the event loop was blocked, the confirmation may
       // already be waiting in a socket.
       const arm = (): (() => void) => clock.after(leftMs(), () => clock.defer(check), true)
@@ -155,16 +160,6 @@ class WriteReceipts {
     for (const digest of digests) window.delete(digest)
     if (window.size < before) this.progressAt = this.driver.runtime.clock.now()
     if (window.size === 0) this.wake?.()
-  }
-
-  /**
-   * When the transfer last made progress. Our announcements wait in the link behind the writes, so
-   * the link's progress counts too. That may be other traffic, and so it counts only for a while.
-   */
-  private get movedAt(): number {
-    const { driver, progressAt } = this
-    const linkMovedAt = driver.runtime.clock.now() - driver.stalledMs(this.member)
-    return Math.max(progressAt, Math.min(linkMovedAt, progressAt + STALL_MS))
   }
 
   private async run(): Promise<void> {

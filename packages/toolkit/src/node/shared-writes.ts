@@ -11,9 +11,13 @@ export interface WriteBarrier {
   /**
    * Returns a promise for each member. It resolves with true once the member has the writes made
    * after `mark`, or is no longer a member. It resolves with false after `timeoutMs` without
-   * progress.
+   * progress, but not while `graceMs` returns more than 0.
    */
-  wait(mark: number, timeoutMs: number): ReadonlyMap<string, Promise<boolean>>
+  wait(
+    mark: number,
+    timeoutMs: number,
+    graceMs: (member: string) => number,
+  ): ReadonlyMap<string, Promise<boolean>>
   /** Whether the member has yet to confirm the writes of some `wait`, even one that timed out. */
   isAwaiting(member: string): boolean
   /** Sends the member all data that this process has now, and resolves with whether it arrived. */
@@ -123,10 +127,12 @@ export class SharedWrites {
    * Gives up with a warning on a member that does not answer in time.
    */
   async passOn(lease: string, mark: number): Promise<void> {
-    const { capabilities, clock, membership } = this.node
+    const { capabilities, clock, membership, requests } = this.node
     const { unconfirmed } = this
     for (const name of unconfirmed.keys()) if (!this.mayLack(name)) unconfirmed.delete(name)
-    const receipts = [...(this.barrier?.wait(mark, TIMEOUT_MS) ?? [])]
+    // A member is not late while our own link holds back writes that its line could carry.
+    const graceMs = (name: string): number => requests.rampUpMs(name)
+    const receipts = [...(this.barrier?.wait(mark, TIMEOUT_MS, graceMs) ?? [])]
     // A notice tells a slow member to fetch our writes, but this process may exit before that
     // fetch. So send notices only after another member has confirmed the writes. The slow member
     // can then fetch them from that member.
@@ -144,7 +150,7 @@ export class SharedWrites {
     for (const name of lacking) {
       const leases = unconfirmed.get(name) ?? new Set()
       if (leases.size < MAX_UNCONFIRMED) unconfirmed.set(name, leases.add(lease))
-      this.node.requests.send(name, END_OF_WRITES, undefined, 'trailing')
+      requests.send(name, END_OF_WRITES, undefined, 'trailing')
     }
     this.warn(
       `A lock, singleton or object is released although ${listNames(lacking)} did not confirm its writes to maps within ${TIMEOUT_MS} ms. The next holder may read older values there.`,

@@ -39,7 +39,7 @@ export interface RequestHost extends WaitParts {
   readonly keepAlive: Pick<KeepAlive, 'began' | 'finished'>
   self(): string
   /** Undefined until the links are open. */
-  links(): Pick<LinkNode, 'request' | 'send' | 'respond' | 'stalledMs'> | undefined
+  links(): Pick<LinkNode, 'request' | 'send' | 'respond' | 'stalledMs' | 'rampUpMs'> | undefined
   owns(key: string, handler: string): boolean
   countMalformed(): void
   /** Sends pending presence changes, which must arrive before the next request or response. */
@@ -173,6 +173,11 @@ export class Requests {
    */
   transfer(member: string, handler: string, value: unknown, timeoutMs?: number): Promise<unknown> {
     return this.request(member, handler, value, { timeoutMs, isTransfer: true })
+  }
+
+  /** How much longer the member's answers may be late because its link is still gaining speed. */
+  rampUpMs(member: string): number {
+    return this.host.links()?.rampUpMs(member) ?? 0
   }
 
   /** How long ago bulk data last moved to or from any of these members. Infinity if it never has. */

@@ -1,0 +1,66 @@
+// @module-tag slow
+import { describe, expect, it } from 'vitest'
+import { deploy, deployWithCoordinator } from './support.ts'
+
+async function behindLine(at, kbitPerSecond, start = deploy) {
+  const { world, all } = await start(2)
+  world.network.throttle(all[at].machine.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
+  const [writer, other] = [all[at].cluster, all[1 - at].cluster]
+  const write = (count, bytes) => {
+    for (let index = 0; index < count; index++)
+      void writer.map('m').set(`k${index}`, 'x'.repeat(bytes), { acks: 0 })
+  }
+  const timed = async (call) => {
+    const from = world.now
+    await world.during(call)
+    return world.now - from
+  }
+  return { world, writer, other, write, timed }
+}
+
+/** Returns how many of the keys that were written under a lock its next holder sees. */
+function handOver({ world, writer, other, write }, count, bytes) {
+  const seen = new Promise((resolve) => {
+    void writer.lock('l', async () => {
+      resolve(other.lock('l', () => other.map('m').size))
+      await world.advance(500)
+      write(count, bytes)
+    })
+  })
+  return world.during(seen)
+}
+
+// At 128 kbit/s, 200 kB need more than two leases.
+describe.each([
+  ['the leader', 0],
+  ['a follower', 1],
+])('while the writes of %s fill a slow line', (_role, at) => {
+  it('a lock under which they were not made passes back and forth', async () => {
+    const { world, writer, other, write, timed } = await behindLine(at, 128)
+    await world.during(writer.lock('l', () => write(200, 1_000)))
+    for (const cluster of [writer, other, writer])
+      expect(await timed(cluster.lock('unrelated', () => undefined))).toBeLessThan(2_000)
+  })
+
+  it('the call that made them under a lock returns after 2 s', async () => {
+    const { writer, write, timed } = await behindLine(at, 128)
+    expect(await timed(writer.lock('l', () => write(200, 1_000)))).toBeLessThan(2_100)
+  })
+
+  it('the writer finds the lock available that it has just released', async () => {
+    const { world, writer, write } = await behindLine(at, 128)
+    await world.during(writer.lock('l', () => write(200, 1_000)))
+    expect(await world.during(writer.lock('l', () => 'ran', { ifAvailable: true }))).toBe('ran')
+  })
+
+  it.each([
+    [200, 1_000],
+    [1, 200_000],
+  ])('the next holder sees %i of %i bytes', async (count, bytes) => {
+    expect(await handOver(await behindLine(at, 128), count, bytes)).toBe(count)
+  })
+})
+
+it('wakes the next holder at a coordinator only after the last parts of a large value', async () => {
+  expect(await handOver(await behindLine(1, 512, deployWithCoordinator), 1, 200_000)).toBe(1)
+})
