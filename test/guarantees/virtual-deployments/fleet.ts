@@ -4,6 +4,7 @@ import type { Cluster } from '../../../packages/toolkit/src/index.ts'
 import { Deployment, type Heal } from '../../../packages/toolkit/src/testing/deployment.ts'
 import type { VirtualCoordinator } from '../../../packages/toolkit/src/testing/virtual-coordinator.ts'
 import type { VirtualProcess } from '../../../packages/toolkit/src/testing/virtual-process.ts'
+import { BulkWaits } from './bulk-waits.ts'
 import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
@@ -69,6 +70,8 @@ interface Events {
   accused: [replica: Replica]
   /** It is about to call `process.exit()`. */
   exiting: [replica: Replica]
+  /** It has just written bulk data to a map. */
+  wroteBulk: [replica: Replica]
   /** These have just crashed or left together. */
   ended: [replicas: readonly Replica[]]
   /** These are out of service, and their singletons have to move within the time. */
@@ -84,6 +87,7 @@ export class Fleet extends EventEmitter<Events> {
   readonly draws: Generator
   readonly replicas: Replica[] = []
   readonly trace: string[] = []
+  readonly bulk = new BulkWaits()
   readonly coordinator: VirtualCoordinator
   /** Whether the processes that start from now on get the coordinator. */
   usesCoordinator: boolean

@@ -2,7 +2,7 @@
 //   npm run deployments -- [--seeds 300] [--from 1] [--jobs 2]
 //   npm run deployments -- --with pause     only the seeds whose plan matches this pattern
 //   npm run deployments -- --coordinator    other plans: on a coordinator, with its faults
-//   npm run deployments -- --slow-lines     other plans: with bulk data on slow lines
+//   npm run deployments -- --slow-lines     other plans: with bulk data on slow lines, on either store
 //   npm run deployments -- --seed 17        replays one seed and prints its trace
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -35,8 +35,12 @@ const { values } = parseArgs({
     'slow-lines': { type: 'boolean' },
   },
 })
-const otherPlans = { coordinator: drawCoordinatorPlan, 'slow-lines': drawSlowLinePlan }
-const kind = (['coordinator', 'slow-lines'] as const).find((name) => values[name] === true)
+const otherPlans = {
+  coordinator: drawCoordinatorPlan,
+  'slow-lines': (seed: number) => drawSlowLinePlan(seed, values.coordinator),
+}
+const kinds = (['slow-lines', 'coordinator'] as const).filter((name) => values[name] === true)
+const kind = kinds.at(0)
 const planOf = kind === undefined ? drawPlan : otherPlans[kind]
 const store = values.coordinator === true ? 'coordinator' : 'peers'
 const usual = usualExcuses[store]
@@ -125,7 +129,7 @@ async function runAll(): Promise<void> {
   const passed = reports.filter(({ violations }) => violations.length === 0).length
   const isUsual = judgeExcuses(reports)
   const isGood = isUsual && passed === seeds.length
-  const replayed = `npm run deployments -- ${kind === undefined ? '' : `--${kind} `}--seed N`
+  const replayed = `npm run deployments -- ${kinds.map((each) => `--${each} `).join('')}--seed N`
   if (!isGood) {
     const quoted = given.map((each) => (/^[\w=-]+$/.test(each) ? each : JSON.stringify(each)))
     console.log(`Repeat this run with: npm run deployments -- ${quoted.join(' ')}`)

@@ -34,7 +34,19 @@ export function bulk(context: Context): Checker {
     episode = fleet.episode
     const kind = draws.pick(Object.keys(bursts))
     fleet.log(sender.id, `SENDS ${kind}`)
+    const before = keys
     bursts[kind](sender).catch(allowing(context))
+    if (keys > before) fleet.emit('wroteBulk', sender)
+  }
+
+  const unsettled = (): string | undefined => {
+    for (const each of fleet.running) {
+      const { size } = each.cluster.map('bulk')
+      if (size < keys) return `${each.id} has ${size} of ${keys} keys`
+      const missing = (expected.get(each) ?? 0) - (heard.get(each) ?? 0)
+      if (missing > 0) return `${each.id} lacks ${missing} messages`
+    }
+    return undefined
   }
 
   return {
@@ -43,14 +55,17 @@ export function bulk(context: Context): Checker {
       replica.cluster.topic('bulk').subscribe(count)
       fleet.repeat(replica, 1_000, () => send(replica))
     },
-    unsettled: () => {
-      for (const each of fleet.running) {
-        const { size } = each.cluster.map('bulk')
-        if (size < keys) return `${each.id} has ${size} of ${keys} keys`
-        const missing = (expected.get(each) ?? 0) - (heard.get(each) ?? 0)
-        if (missing > 0) return `${each.id} lacks ${missing} messages`
+    tick: () => {
+      const { bulk: waits, now, running } = fleet
+      if (unsettled() === undefined) waits.isLocked = false
+      else waits.missingAt = now
+      if (waits.isLocked) waits.lockedAt = now
+      const lacking = running.filter(({ cluster }) => cluster.map('bulk').size < keys)
+      const mustFetch = waits.isLocked && running.length - lacking.length > 1
+      for (const { id, cluster } of lacking) {
+        if (mustFetch || cluster.health().status === 'joining') waits.copyingAt.set(id, now)
       }
-      return undefined
     },
+    unsettled,
   }
 }

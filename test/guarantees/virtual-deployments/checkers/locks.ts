@@ -1,10 +1,20 @@
 import type { Lease } from '../../../../packages/toolkit/src/index.ts'
 import { ids, type Replica } from '../fleet.ts'
+import type { Plan } from '../plan.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 import { Holders } from './holders.ts'
 
 /** Calls that are closer together than this and two round trips may arrive in either order. */
 const SAME_TIME_MS = 20
+/** A link has the data of two round trips and this time in flight, give or take a few packets. */
+const IN_FLIGHT_MS = 250
+const FEW_PACKETS_BYTES = 4_096
+
+/** How much longer a call travels on a full line, behind the bytes that have already been sent. */
+function queueingMs({ line, roundTripMs }: Plan): number {
+  if (line === undefined) return 0
+  return line.queueMs + 2 * roundTripMs + IN_FLIGHT_MS + (8 * FEW_PACKETS_BYTES) / line.kbitPerPeer
+}
 
 /** One process holds a lock at a time, no waiter starves, and without faults none is overtaken. */
 export function locks(context: Context): Checker {
@@ -17,7 +27,10 @@ export function locks(context: Context): Checker {
   const checkOrder = (replica: Replica, askedAt: number): void => {
     const { troubles, episode, plan, convergedAt } = fleet
     const latest = askedAt - SAME_TIME_MS - 2 * plan.roundTripMs
-    const overtaken = [...waiting].find(([{ state }, at]) => state === 'running' && at < latest)
+    const delayed = (at: number): number => at + (at <= fleet.bulk.missingAt ? queueingMs(plan) : 0)
+    const overtaken = [...waiting].find(
+      ([{ state }, at]) => state === 'running' && delayed(at) < latest,
+    )
     if (overtaken === undefined) return
     const [{ id }, at] = overtaken
     if (troubles.length > 0) excuses.use('overtakenInFault')
@@ -46,6 +59,9 @@ export function locks(context: Context): Checker {
   fleet.on('woke', (replica) => {
     if (replica.state === 'running') void lock(replica)
   })
+  fleet.on('wroteBulk', (writer) => {
+    fleet.bulk.isLocked = holders.active.some(({ replica }) => replica === writer)
+  })
   fleet.on('batch', (first, durationMs) => {
     const batch = ({ cluster }: Replica, work: (lease: Lease) => unknown): void =>
       void cluster.lock('batch', work).catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
@@ -60,7 +76,11 @@ export function locks(context: Context): Checker {
     attach: (replica) => fleet.repeat(replica, 4_000, () => lock(replica)),
     tick: () => {
       holders.check()
-      for (const [each, at] of waiting) if (each.state === 'running') holders.checkVacancy(each, at)
+      const { lockedAt, copyingAt } = fleet.bulk
+      for (const [each, at] of waiting) {
+        const since = Math.max(at, lockedAt, copyingAt.get(each.id) ?? at)
+        if (each.state === 'running') holders.checkVacancy(each, since)
+      }
     },
     unsettled: () => {
       const starving = fleet.running.filter((each) => busy.has(each))

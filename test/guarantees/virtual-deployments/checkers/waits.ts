@@ -37,7 +37,8 @@ export function waits(context: Context): Checker {
     const name = `free ${++count}`
     const isClaim = draws.chance(0.5)
     await (isClaim ? cluster.claim(name, { ttlMs: 100_000 }) : cluster.lock(name, () => undefined))
-    const tookMs = Math.round(fleet.now - askedAt)
+    const copiedAt = isClaim ? askedAt : (fleet.bulk.copyingAt.get(id) ?? askedAt)
+    const tookMs = Math.round(fleet.now - Math.max(askedAt, copiedAt))
     if (replica.state !== 'running' || troubles !== fleet.troubles) return
     const waitedMs = tookMs - ROUND_TRIPS * fleet.plan.roundTripMs
     if (tookMs > longestWaitMs(fleet, replica)) {
