@@ -44,6 +44,7 @@ export class Statuses {
   private readonly comparisons: Comparisons
   private disturbedAt = 0
   private askedAt = 0
+  private nextAskedAt = Number.NEGATIVE_INFINITY
   private isAnswerDue = false
   private lastSum = 0
   private roundsToAnnounce = 0
@@ -72,6 +73,7 @@ export class Statuses {
       this.roundsToAnnounce--
       for (const peer of this.randomPeers(1)) this.sendStatus(peer, false)
     }
+    if (this.roundsToAnnounce === 0) this.checkNextPeer()
   }
 
   ask(peer: ReplicaPeer): void {
@@ -133,6 +135,20 @@ export class Statuses {
     const { at, settings, state } = this.core
     const isSkewed = Math.abs(clockMs - at.wallMs) > settings.maxSkewMs
     return sum === state.entries.total && historySum === state.history.sum && !isSkewed
+  }
+
+  /**
+   * A replica that has missed a write does not know it, and stays calm. So each replica keeps asking
+   * the next one by name, and does not become calm, until their checksums agree.
+   */
+  private checkNextPeer(): void {
+    const { at, peers, state } = this.core
+    const [next] = peers.pushTargets
+    if (peers.all.length <= ANNOUNCE_BATCH_SIZE || next.sum === state.entries.total) return
+    this.disturbedAt = at.now
+    if (at.now - this.nextAskedAt < ANNOUNCE_MS / 2) return
+    this.nextAskedAt = at.now
+    this.ask(next)
   }
 
   private countToAsk(): number {

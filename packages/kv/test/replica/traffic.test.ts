@@ -39,6 +39,27 @@ describe('six replicas that have been idle for a while', () => {
 })
 
 it.each([
+  [10, 14_000],
+  [28, 2_000],
+  [33, 9_000],
+  [34, 14_000],
+])('five calm replicas get a missed write without acks within 5 s (seed %i)', (seed, splitMs) => {
+  const world = new World(seed, defaultKvSettings)
+  const nodes = world.cluster(10)
+  const [writer] = nodes
+  writer.write('old', Uint8Array.of(1))
+  world.run(25_000 + 377 * seed)
+  world.partition((index) => Number(index >= 5))
+  // A write with `acks` would be announced again until the peers confirm it.
+  const options = { ttlMs: 0, acks: 0, isTraced: false }
+  writer.replica.write(writer.instant, 'new', Uint8Array.of(1), options)
+  world.run(splitMs)
+  world.heal()
+  world.run(5_000)
+  expect(nodes.map(({ replica }) => replica.state.keyCount)).toEqual(Array(10).fill(2))
+})
+
+it.each([
   ['nearby', 1, 0.5],
   ['distant', 150, 8],
   ['slow', 1_300, 0.5],
