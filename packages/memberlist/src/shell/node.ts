@@ -340,7 +340,7 @@ export class MemberlistNode implements Effects, Parts {
     // Acks go to our advertised address, so a wrong address looks like blocked UDP. Do not blame
     // UDP if we have just switched to another address, or already know that ours is unreachable.
     if (this.ownAddress.refresh() || this.ownAddress.problem !== undefined) return
-    const text = `${name.text} (${endpointText(host, port)}) answers over TCP but not over UDP. ${advice}`
+    const text = `${name.text} (${endpointText(host, port)}) answers over TCP but not over UDP. ${advice} If the port is open, the line may be so full that it drops packets.`
     this.warnings.warn('udp-blocked', text, host, port)
   }
 

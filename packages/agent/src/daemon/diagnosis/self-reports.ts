@@ -138,7 +138,7 @@ function withoutUdp(snapshot: Snapshot): VerdictJson[] {
   const about = {
     code: 'udp-blocked' as const,
     text: `${namesText(members)} ${members.length === 1 ? 'answers' : 'answer'} over TCP, but not over UDP.`,
-    why: 'Gossip uses TCP instead, which costs more connections. Go members and older releases cannot do that, and notice a crash late.',
+    why: 'A firewall or a full line drops the packets. Gossip uses TCP instead, which costs more connections. Go members and older releases cannot do that, and notice a crash late.',
     members,
     steps: steps.oneWay(first, infoOf(snapshot, first)),
   }
