@@ -159,7 +159,8 @@ export default tseslint.config(
   ...tseslint.configs.recommendedTypeChecked,
   {
     languageOptions: {
-      parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
+      // With a project for each package, TypeScript would work out the shared types many times.
+      parserOptions: { project: 'tsconfig.eslint.json', tsconfigRootDir: import.meta.dirname },
     },
     rules: {
       '@typescript-eslint/switch-exhaustiveness-check': [
@@ -299,9 +300,9 @@ export default tseslint.config(
     },
   },
   {
-    // The production example's own tsconfig.json is for a copy, which has hearsay installed.
-    files: ['packages/*/test/**/*.ts', 'test/**/*.ts', 'examples/production/**/*.ts'],
-    languageOptions: { parserOptions: { projectService: false, project: 'tsconfig.test.json' } },
+    // This code needs the types of a browser, which the nearest tsconfig.json has.
+    files: ['packages/dashboard/src/**', 'packages/*/browser/**', 'site/**'],
+    languageOptions: { parserOptions: { project: false, projectService: true } },
   },
   {
     files: ['**/test/**/*.ts'],
