@@ -34,7 +34,7 @@ export default defineConfig({
   base: process.env['SITE_BASE'] ?? '/',
   head: [['link', { rel: 'icon', href: mark }]],
   markdown: {
-    config: linksBetweenDocuments,
+    config: (markdown) => markdown.use(linksBetweenDocuments).use(highlightOnce),
     theme: { light: 'github-light-default', dark: 'github-dark-default' },
     anchor: { slugify: placeOf },
   },
@@ -114,6 +114,17 @@ export default defineConfig({
   },
   vite: { plugins: [simulation(), vueForPages(), unbundledTheme()] },
 })
+
+/** VitePress renders each page again for the search index, and a translation repeats its code. */
+function highlightOnce({ options }) {
+  const { highlight } = options
+  const results = new Map()
+  options.highlight = (...given) => {
+    const key = JSON.stringify(given)
+    if (!results.has(key)) results.set(key, highlight(...given))
+    return results.get(key)
+  }
+}
 
 /**
  * The development server would bundle VitePress's dependencies ahead of time, but looks for them in
