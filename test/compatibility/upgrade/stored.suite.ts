@@ -1,7 +1,7 @@
 // What earlier releases have stored opens whole in this checkout.
 import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { startKubernetes } from '../../guarantees/coordinators/local-kubernetes.ts'
 import { sql } from '../../guarantees/coordinators/support.ts'
 import {
@@ -16,6 +16,11 @@ import { buildReader } from './release.ts'
 import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from './stored.ts'
 
 const releases = ['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10']
+
+let kubernetes
+beforeAll(async () => {
+  kubernetes = await startKubernetes('127.0.0.1')
+})
 
 // The releases take turns, since the fixtures and the servers have fixed ports.
 describe.each(releases)('With data written by release %s,', (release) => {
@@ -80,7 +85,8 @@ describe.each(releases)('With data written by release %s,', (release) => {
   })
 
   it.concurrent('Kubernetes Lease objects keep their claims, leases and store identity', async () => {
-    const { access, admin } = await startKubernetes('127.0.0.1')
+    const { access, admin } = kubernetes
+    await admin('DELETE', LEASES_PATH)
     for (const lease of JSON.parse(read('leases.json'))) {
       await admin('POST', LEASES_PATH, asYoungAsItWas(lease))
     }
