@@ -10,9 +10,6 @@ export interface Child {
   readonly ended: Promise<unknown>
 }
 
-/** This loader runs TypeScript on every Node that hearsay supports. */
-const typescript = new URL('../scripts/typescript.mjs', import.meta.url).href
-
 const running = new Set<ChildProcess>()
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL')
@@ -28,7 +25,8 @@ interface StartOptions {
 /** Starts a program in a process of its own, which joins the cluster under the given name. */
 export function start(program: URL, name: string, options: StartOptions = {}): Child {
   const { args = [], env, cleanUp } = options
-  const child = spawn(process.execPath, ['--import', typescript, fileURLToPath(program), ...args], {
+  // Our own flags name the loader that runs TypeScript on every Node that hearsay supports.
+  const child = spawn(process.execPath, [...process.execArgv, fileURLToPath(program), ...args], {
     env: { ...process.env, ...env, HEARSAY_NAME: name },
     stdio: ['ignore', 'ignore', 'inherit'],
   })

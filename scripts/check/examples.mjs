@@ -1,5 +1,8 @@
+import { join } from 'node:path'
+import { ON_BUILD } from '../../test/support/process.ts'
+import { IS_ALL } from '../../test/support/variants.ts'
 import { install } from '../testing/debian.mjs'
-import { add, outcome, run } from './commands.mjs'
+import { add, outcome, root, run } from './commands.mjs'
 
 /** Each example as it is started by hand, and the lines without which it does not show what it is for. */
 const examples = {
@@ -39,12 +42,21 @@ const examples = {
   ],
 }
 
+/** `npm run example` loads the sources anew in each process, so CI starts only one example that way. */
+function runExample(name) {
+  return IS_ALL || name === 'outbox'
+    ? run(process.execPath, ['scripts/example.mjs', name, '--once'])
+    : run(process.execPath, [...ON_BUILD, 'main.ts', '--once'], {
+        cwd: join(root, 'examples', name),
+      })
+}
+
 export async function runExamples() {
   const installed = await install('pg_createcluster', 'prometheus-alertmanager')
   if (installed !== undefined) console.log(installed)
   const results = []
   for (const [name, expected] of Object.entries(examples)) {
-    const { code, lines } = await run(process.execPath, ['scripts/example.mjs', name, '--once'])
+    const { code, lines } = await runExample(name)
     const missing = expected.filter((each) => !lines.some((line) => each.test(line)))
     for (const each of missing) console.error(`${name} wrote no line like ${each}`)
     results.push(outcome(code === 0 && missing.length === 0))

@@ -9,6 +9,7 @@ const run = promisify(execFile)
 /** Package of each program. */
 const PACKAGES = {
   chromium: 'chromium',
+  'chromium-headless-shell': 'chromium-headless-shell',
   conntrack: 'conntrack',
   containerd: 'containerd',
   curl: 'curl',

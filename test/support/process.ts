@@ -35,6 +35,12 @@ export const ON_SOURCES = [
   new URL('../../scripts/typescript.mjs', import.meta.url).href,
 ]
 
+/** The flags that let Node.js run TypeScript on the built packages, which start much faster. */
+export const ON_BUILD = [
+  '--import',
+  new URL('../../scripts/typescript-built.mjs', import.meta.url).href,
+]
+
 const INHERITED = /^(PATH|HOME|TMPDIR|TEMP|TMP|SYSTEMROOT)$/i
 const EVIDENCE_CHARACTERS = 3_000
 

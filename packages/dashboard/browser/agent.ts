@@ -1,8 +1,4 @@
-import { join } from 'node:path'
-import { Agent as AgentProcess, root } from '../../../test/support/agent.ts'
-import { ON_SOURCES } from '../../../test/support/process.ts'
-
-const hearsay = [process.execPath, ...ON_SOURCES, join(root, 'packages/agent/src/main.ts')]
+import { Agent as AgentProcess } from '../../../test/support/agent.ts'
 
 /** Failures are noticed soon, but a suspect has time enough to be seen. */
 const quick = [
@@ -11,12 +7,12 @@ const quick = [
   ...['--set', 'suspicionMultiplier=12', '--set', 'gossipIntervalMs=50'],
 ]
 
-/** A `hearsay agent` process, run on the sources. */
+/** A `hearsay agent` process. */
 export class Agent extends AgentProcess {
   readonly flags: readonly string[]
 
   private constructor(name: string, flags: readonly string[]) {
-    super(['--name', name, ...quick, ...flags], { name, hearsay })
+    super(['--name', name, ...quick, ...flags], { name })
     this.flags = flags
   }
 

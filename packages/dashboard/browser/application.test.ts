@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest'
-import { ON_SOURCES, Process } from '../../../test/support/process.ts'
+import { Process } from '../../../test/support/process.ts'
 import { Agent } from './agent.ts'
 import { Pages, row, visit } from './pages.ts'
 
@@ -28,7 +28,7 @@ function startApplication(name: string, more: object = {}): void {
   const program = `import('hearsay')
     .then(({ joinCluster }) => joinCluster(${JSON.stringify(options)}))
     .then((cluster) => cluster.singleton('outbox', () => new Promise(() => {})))`
-  const application = new Process([process.execPath, ...ON_SOURCES, '--eval', program])
+  const application = new Process([process.execPath, '--eval', program])
   onTestFinished(() => application.kill())
 }
 

@@ -5,6 +5,8 @@ import { install } from '../../../scripts/testing/debian.mjs'
 
 const places = [
   process.env['CHROMIUM'],
+  // The full browser builds a window for each test, which costs about a second.
+  '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
   '/usr/bin/chromium-browser',
   '/usr/bin/google-chrome',

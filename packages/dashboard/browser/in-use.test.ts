@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
-import { ON_SOURCES } from '../../../test/support/process.ts'
+import { ON_BUILD } from '../../../test/support/process.ts'
 import { type Program, startProgram } from '../../../test/support/program.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { entryLine } from '../../agent/src/contract/export-format.ts'
@@ -35,7 +35,7 @@ const valueOn = (page: Page) => page.getByLabel('Value', { exact: true })
 async function startReplica(name: string, port = 0): Promise<Program> {
   const place = { bind: { host: '127.0.0.1', port }, join: [agent.gossip] }
   const args = [JSON.stringify({ app: 'shop', name, thread: false, logger: false, ...place })]
-  const node = [process.execPath, ...ON_SOURCES]
+  const node = [process.execPath, ...ON_BUILD]
   const replica = await startProgram(new URL('shop.mjs', import.meta.url), { args, node })
   replicas.set(name, replica)
   await replica.call('publishSteadily', 'orders')

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { root } from '../../../test/support/agent.ts'
-import { ON_SOURCES, Process } from '../../../test/support/process.ts'
+import { ON_BUILD, Process } from '../../../test/support/process.ts'
 import { FakeAgent } from '../test/fake-agent.ts'
 import { type Agent, Cluster } from './agent.ts'
 import { Pages, screenshot, violations } from './pages.ts'
@@ -29,7 +29,7 @@ describe('when one member is not an agent, the Now view', () => {
     onTestFinished(() => demo.stop())
     const [agent] = (await demo.start(['node-1', 'node-2'])) as [Agent]
     const words = ['examples/key-value/main.ts', '--port', '0', '--members', agent.gossip]
-    const example = new Process([process.execPath, ...ON_SOURCES, ...words], { cwd: root })
+    const example = new Process([process.execPath, ...ON_BUILD, ...words], { cwd: root })
     onTestFinished(() => example.kill())
     const http = (await example.printed(/^http /)).replace(' ', '://')
     const page = await pages.open(`${agent.url}/#/now`)

@@ -23,7 +23,8 @@ export class Pages {
     if (chromium === undefined) throw new Error(howToGetChromium)
     this.browser ??= await launcher.launch({
       executablePath: chromium,
-      args: ['--no-sandbox', '--disable-dev-shm-usage'],
+      // Without a graphics card, Chromium would emulate one, which costs more than plain drawing.
+      args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu'],
     })
     const { origin, pathname, hash } = new URL(url)
     const viewport = { width: 1280, height: 760 }

@@ -4,7 +4,9 @@
 //
 // With --screenshots, docs/images/dashboard-*.png are written anew.
 import { buildDashboard } from '../../../scripts/build/dashboard.mjs'
+import { buildJavaScript } from '../../../scripts/javascript.mjs'
 import { runInBrowser } from './chromium.mjs'
 
+await buildJavaScript()
 await buildDashboard()
 await runInBrowser('packages/dashboard/browser/vitest.config.ts')

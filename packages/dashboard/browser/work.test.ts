@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
-import { ON_SOURCES } from '../../../test/support/process.ts'
+import { ON_BUILD } from '../../../test/support/process.ts'
 import { type Program, startProgram } from '../../../test/support/program.ts'
 import { Agent } from './agent.ts'
 import { Pages, row, screenshot, violations, visit } from './pages.ts'
@@ -11,7 +11,7 @@ let shops: Program[] = []
 function startShop(name: string): Promise<Program> {
   const place = { bind: { host: '127.0.0.1', port: 0 }, join: [agent.gossip] }
   const args = [JSON.stringify({ app: 'shop', name, thread: false, logger: false, ...place })]
-  const node = [process.execPath, ...ON_SOURCES]
+  const node = [process.execPath, ...ON_BUILD]
   return startProgram(new URL('shop.mjs', import.meta.url), { args, node })
 }
 

@@ -1,4 +1,4 @@
-import { ON_SOURCES, root, run } from '../../support/index.ts'
+import { ON_BUILD, root, run } from '../../support/index.ts'
 
 /** Writes keys for 3 s, in which the agent's store runs its background work several times. */
 export async function writeForAWhile(agent) {
@@ -11,5 +11,5 @@ export async function writeForAWhile(agent) {
 
 /** Runs an example to its end, and returns what it printed. */
 export function runExample(name, ...given) {
-  return run([process.execPath, ...ON_SOURCES, `examples/${name}/main.ts`, ...given], { cwd: root })
+  return run([process.execPath, ...ON_BUILD, `examples/${name}/main.ts`, ...given], { cwd: root })
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import {
   eventually,
   hearsayOf,
-  ON_SOURCES,
+  ON_BUILD,
   Process,
   root,
   temporaryFolder,
@@ -70,7 +70,7 @@ class Example extends Store {
 /** The same program in TypeScript: examples/key-value. */
 const InTypeScript = {
   async start(cluster, name, ...members) {
-    const given = [...ON_SOURCES, program, '--port', '0', '--members']
+    const given = [...ON_BUILD, program, '--port', '0', '--members']
     const all = [...given, members.map(({ address }) => address).join(',')]
     return await Example.run(cluster, process.execPath, all, name)
   },

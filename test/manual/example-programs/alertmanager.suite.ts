@@ -8,7 +8,7 @@ import {
   createNetwork,
   defer,
   installDebian,
-  ON_SOURCES,
+  ON_BUILD,
   Process,
   root,
   run,
@@ -92,7 +92,7 @@ const example = (...flags) =>
   new Process(
     [
       process.execPath,
-      ...ON_SOURCES,
+      ...ON_BUILD,
       'examples/alertmanager/main.ts',
       '--peer',
       '127.0.0.1:9094',

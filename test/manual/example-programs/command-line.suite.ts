@@ -4,14 +4,14 @@ import { existsSync, readdirSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { defer, hearsayOf, ON_SOURCES, Process, root, until } from '../../support/index.ts'
+import { defer, hearsayOf, ON_BUILD, Process, root, until } from '../../support/index.ts'
 
 const files = readdirSync(join(root, 'examples'))
   .map((name) => `examples/${name.endsWith('.mjs') ? name : `${name}/main.ts`}`)
   .filter((file) => existsSync(join(root, file)))
 
 function start(file, args = [], env = {}) {
-  const node = file.endsWith('.ts') ? [process.execPath, ...ON_SOURCES] : [process.execPath]
+  const node = file.endsWith('.ts') ? [process.execPath, ...ON_BUILD] : [process.execPath]
   return new Process([...node, file, ...args], { cwd: root, env })
 }
 
