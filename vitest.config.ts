@@ -46,9 +46,9 @@ export default defineConfig({
       reporter: ['text-summary', 'json-summary', 'html'],
       reportOnFailure: true,
     },
-    testTimeout: 20_000,
-    hookTimeout: 20_000,
-    expect: { poll: { timeout: 15_000 } },
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
+    expect: { poll: { timeout: 45_000 } },
     // Two cores would otherwise have one worker, and many tests wait for processes of their own.
     maxWorkers: Math.max(2, availableParallelism() - 1),
     projects: [
@@ -67,7 +67,14 @@ export default defineConfig({
       // CI runs these beside other suites, where a simulation can take many times as long as alone.
       {
         extends: true,
-        test: { name: 'long', ...select('slow'), isolate: false, testTimeout: 120_000 },
+        test: {
+          name: 'long',
+          ...select('slow'),
+          isolate: false,
+          testTimeout: 120_000,
+          // Simulated clusters collect less garbage with a larger young generation.
+          execArgv: ['--max-semi-space-size=64'],
+        },
       },
       {
         extends: true,

@@ -65,6 +65,7 @@ const fuzz = (...flags) => typeScriptTool('scripts/testing/fuzz.mjs', ...flags)
 const deployments = (...flags) =>
   typeScriptTool('test/guarantees/virtual-deployments/main.ts', ...flags)
 const storeFaults = (...flags) => typeScriptTool('test/guarantees/store-faults/main.ts', ...flags)
+const fixedSeeds = `--seeds=${IS_ALL ? 60 : 20}`
 /** Each night gets seeds that no earlier night had. A failure prints how to replay its seed. */
 const firstSeedOfToday = (perDay = 1_000) => perDay * Math.floor(Date.now() / 86_400_000) + 1
 
@@ -73,7 +74,9 @@ const first = [check('sources', 'unit', unitTests)]
 
 /** All later lists wait for these two, except `onSources`. */
 const building = [
-  check('sources', 'types', () => tool('node_modules/typescript/bin/tsc', '-b')),
+  check('sources', 'types', () =>
+    tool('--max-semi-space-size=64', 'node_modules/typescript/bin/tsc', '-b'),
+  ),
   check('sources', 'build', () => npmScript('build')),
   // They walk the checkout, in which later checks create and remove folders.
   check('sources', 'biome', () => tool('node_modules/@biomejs/biome/bin/biome', 'check', '.')),
@@ -124,12 +127,12 @@ const untimed = [
   ...untimedSuites,
   check('operations', 'deploy-files', deployment),
   check('manual', 'migration-table', migration),
-  check('guarantees', 'deployments', () => deployments('--seeds=60')),
-  check('guarantees', 'deployments-coordinator', () => deployments('--seeds=60', '--coordinator')),
+  check('guarantees', 'deployments', () => deployments(fixedSeeds)),
+  check('guarantees', 'deployments-coordinator', () => deployments(fixedSeeds, '--coordinator')),
   check('guarantees', 'store-faults', () => storeFaults('--seeds=200')),
   check('guarantees', 'store-lines', () => storeFaults('--seeds=12', '--slow-lines')),
   check('manual', 'simulator-outputs', simulatorOutputs),
-  check('sources', 'swarm', () => swarm(1, 25)),
+  check('sources', 'swarm', () => swarm(1, 10)),
   slow('guarantees', 'deployments-slow', () => deployments(`--from=${firstSeedOfToday()}`)),
   slow('guarantees', 'deployments-coordinator-slow', () =>
     deployments(`--from=${firstSeedOfToday()}`, '--coordinator'),
@@ -140,7 +143,7 @@ const untimed = [
   slow('guarantees', 'store-lines-slow', () =>
     storeFaults('--seeds=300', `--from=${firstSeedOfToday()}`, '--slow-lines'),
   ),
-  slow('sources', 'swarm-slow', () => swarm(26, 975)),
+  slow('sources', 'swarm-slow', () => swarm(11, 990)),
   slow('manual', 'evidence', evidence),
   // Last, since they get through more rounds once the machine is calm.
   check('sources', 'fuzz', () => fuzz('--seconds=10', '--seed=1')),
@@ -183,5 +186,7 @@ async function installPrograms() {
   if (IS_ALL) tools.push('containerd', 'conntrack', 'host-local')
   // Each check says for itself what it lacks.
   console.log((await install(...servers, ...tools)) ?? 'All programs are installed.')
+  // This package only makes the browser tests faster, and Ubuntu does not have it.
+  console.log((await install('chromium-headless-shell')) ?? 'So is the headless shell.')
   return outcome(true)
 }

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { Pages, violations } from '../../packages/dashboard/browser/pages.ts'
+import { IS_ALL } from '../../test/support/variants.ts'
 
 const site = fileURLToPath(new URL('../dist', import.meta.url))
 const types: Readonly<Record<string, string>> = {
@@ -116,7 +117,8 @@ describe.each(['light', 'dark'] as const)('In the %s theme', (colorScheme) => {
     'internals/failure-detection',
     'api/hearsay',
   ]
-  it.each(shown)(
+  // A theme changes only colours, and the first three pages have nearly all of them.
+  it.each(IS_ALL || colorScheme === 'light' ? shown : shown.slice(0, 3))(
     'the page %s fits a phone screen, and has no accessibility violations',
     async (name) => {
       const viewport = { width: 390, height: 844 }

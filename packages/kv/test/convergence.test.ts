@@ -1,6 +1,7 @@
 // @module-tag simulation
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { IS_ALL } from '../../../test/support/variants.ts'
 import type { KvSettings } from '../src/settings.ts'
 import { canonicalBytes } from './canonical.ts'
 import { Scene } from './scene.ts'
@@ -19,7 +20,7 @@ import {
 /** Set `KV_RUNS` and `KV_SEED` in the environment to try more or other random cases. */
 const { KV_RUNS, KV_SEED } = process.env
 const RUNS = {
-  numRuns: Number(KV_RUNS ?? 60),
+  numRuns: Number(KV_RUNS ?? (IS_ALL ? 60 : 20)),
   ...(KV_SEED !== undefined && { seed: Number(KV_SEED) }),
 }
 

@@ -11,12 +11,13 @@ import { PubSub } from '../../../packages/toolkit/src/node/messages/pubsub.ts'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
 import { LoopQueue } from '../../../packages/toolkit/src/topics/loop-queue.ts'
 import { keepBusy } from '../../../packages/toolkit/test/support/steps.ts'
+import { IS_ALL } from '../../support/variants.ts'
 import { execute } from './execute.ts'
 import { hearsayClient, nameOf } from './hearsay-client.ts'
 import { type Act, generate, HEAP_MIB, HEAVY_ACTS, LIGHT_ACTS, PROCESSES } from './program.ts'
 import { Runner } from './runner.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? 12)
+const SEEDS = Number(process.env['SEEDS'] ?? (IS_ALL ? 12 : 4))
 
 /** The states of a host. A busy one has to keep up within a few of its steps. */
 const HOSTS = {

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { Driver } from '../../src/leases/peers/driver.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { deploy, deployWithCoordinator, untilAborted, winners } from './support.ts'
@@ -159,7 +160,9 @@ describe.each([
 ])('a lock holder whose event loop repeatedly blocks for $stepMs ms', ({ leaseMs, stepMs }) => {
   const options = { leaseMs, drainTimeoutMs: Math.max(25_000, 10_000 + 6 * stepMs) }
   const cases = ['a', 'z'].flatMap((prefix) =>
-    [2, 3, 5].flatMap((count) => [true, false].map((surges) => ({ prefix, count, surges }))),
+    [2, ...variants(3, 5)].flatMap((count) =>
+      [true, false].map((surges) => ({ prefix, count, surges })),
+    ),
   )
 
   it.each(cases)(
