@@ -17,7 +17,7 @@ import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from 
 
 const releases = ['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10']
 
-let kubernetes
+let kubernetes: Awaited<ReturnType<typeof startKubernetes>>
 beforeAll(async () => {
   kubernetes = await startKubernetes('127.0.0.1')
 })
