@@ -88,6 +88,11 @@ export class LinkWindow {
     return this.roundTripMs <= NEAR_MS
   }
 
+  /** Whether the window is still narrow, although the line has never been slow. */
+  get isUnmeasured(): boolean {
+    return !this.wasSlow && this.bytes < this.limits.waitingBytes
+  }
+
   get hasRoom(): boolean {
     return this.isLifted || this.sentBytes - this.confirmedBytes < this.bytes
   }
@@ -134,13 +139,11 @@ export class LinkWindow {
    * messages, whose publisher is about to be told that they were sent, and may then exit.
    */
   blockedInMs(now: number, hasMessages: boolean): number {
-    const { waitingBytes } = this.limits
     const oldest = this.checkpoints.at(0)
     const mayWiden =
-      !this.wasSlow &&
+      this.isUnmeasured &&
       hasKeptUp(this.sample) &&
-      this.roundTripMs <= (hasMessages ? BLOCKED_MS / 2 : NEAR_MS) &&
-      this.bytes < waitingBytes
+      this.roundTripMs <= (hasMessages ? BLOCKED_MS / 2 : NEAR_MS)
     if (oldest === undefined || this.hasRoom || !mayWiden) return Number.POSITIVE_INFINITY
     return Math.max(0, Math.ceil(Math.max(oldest.sentAt, this.sample.since) + BLOCKED_MS - now))
   }

@@ -164,6 +164,31 @@ describe('a fast line', () => {
     expect(b.delivered).toHaveLength(121)
   })
 
+  it('needs nothing more either if a slow handshake has already delayed a publish', () => {
+    const network = new Network(1, {}, [1, 1])
+    const [a, b] = network.meet('a', 'b')
+    b.subscribe('t')
+    b.block(1_500)
+    a.publish('t', 'first')
+    network.run(4_000)
+    b.block(1_800)
+    a.publish('t', text(100_000))
+    while (a.settled.length < 2) network.run(10)
+    a.block(5_000)
+    network.run(2_000)
+    expect(b.delivered).toHaveLength(2)
+  })
+
+  it('delays the publisher only once if a very distant subscriber is blocked', () => {
+    const { network, a, b } = behindLine(100_000, { delayMs: 250 })
+    b.block(10_000)
+    for (let count = 0; count < 3; count++) {
+      a.publish('t', text(50_000))
+      network.run(1_500)
+    }
+    expect(a.settled.slice(2).map(({ afterMs }) => afterMs)).toEqual([0, 0])
+  })
+
   it('completes no publish while its pipe still delays what the window has released', () => {
     const { network, a } = behindLine(1_000_000)
     const { connection } = a.links.connector.peer('b0').link

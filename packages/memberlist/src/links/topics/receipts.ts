@@ -1,5 +1,5 @@
 import type { LinkLimits } from '../limits.ts'
-import type { Peer } from '../link.ts'
+import type { Link, Peer } from '../link.ts'
 import type { LoggedRun, Publication } from './topic.ts'
 
 /**
@@ -19,6 +19,8 @@ interface Receipt {
  */
 export class Receipts {
   private readonly waiting: Receipt[] = []
+  /** The links whose first window has delayed a publish for all of `holdUpMs`. */
+  private readonly timedOut = new WeakSet<Link>()
   private readonly peers: ReadonlyMap<string, Peer>
   private readonly limits: LinkLimits
 
@@ -55,11 +57,23 @@ export class Receipts {
 
   private isHeldUp(now: number, { offset, publishedAt }: LoggedRun): boolean {
     for (const peer of this.peers.values()) {
-      if (!peer.isPresent || wasWrittenTo(peer, offset) || this.isExcused(now, peer)) continue
+      if (!peer.isPresent || wasWrittenTo(peer, offset)) continue
+      const { link } = peer
+      const isOurDelay = link !== undefined && this.waitsForFirstWindow(link, offset)
+      if (!isOurDelay && this.isExcused(now, peer)) continue
       if (now - publishedAt < this.limits.holdUpMs) return true
       peer.excusedAt = now
+      if (isOurDelay) this.timedOut.add(link)
     }
     return false
+  }
+
+  /**
+   * Whether the entry waits only because the link has yet to measure its line. A peer's earlier lag
+   * does not excuse that: the kernel could have taken the entry, and an exit would lose it.
+   */
+  private waitsForFirstWindow(link: Link, offset: number): boolean {
+    return link.window.isUnmeasured && link.lanes.holds(offset) && !this.timedOut.has(link)
   }
 
   /**
