@@ -83,8 +83,10 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
   const isMarked = end >= FIELDS && MARK.every((byte, index) => bytes[end + 1 + index] === byte)
   const length = isMarked ? bytes[end] : 0
   if (length < FIELDS || length > end) return { meta: bytes, speaks: undefined }
-  const [flags, versions, high, low] = bytes.subarray(end - FIELDS, end)
-  const port = (high << 8) | low
+  const start = end - FIELDS
+  const flags = bytes[start]
+  const versions = bytes[start + 1]
+  const port = (bytes[start + 2] << 8) | bytes[start + 3]
   const isStuck = (flags & IS_STUCK) !== 0
   const storeUse = flags >> STORE_USE_SHIFT
   const hasTag = (flags & HAS_STORE_TAG) !== 0 && length >= FIELDS + STORE_TAG_BYTES

@@ -9,9 +9,11 @@ import type { Span } from './span.ts'
  */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const encoder = new TextEncoder()
+/** Up to this length, a loop converts ASCII faster than a call of the native codec does. */
+const SHORT_LENGTH = 64
 
 export function textFromBytes(bytes: Uint8Array, start = 0, end = bytes.length): string {
-  if (end - start <= 64) {
+  if (end - start <= SHORT_LENGTH) {
     let index = start
     while (index < end && bytes[index] < 0x80) index++
     // Build the string in one call. Appending characters leaves a rope that takes ten times the
@@ -27,6 +29,15 @@ export function spanText({ bytes, start, end }: Span): string {
 }
 
 export function bytesFromText(text: string): Uint8Array {
+  // Plain JavaScript may look up a member by `undefined`, which the native codec accepts.
+  if (typeof text === 'string' && text.length <= SHORT_LENGTH) {
+    const bytes = new Uint8Array(text.length)
+    let index = 0
+    for (; index < text.length && text.charCodeAt(index) < 0x80; index++) {
+      bytes[index] = text.charCodeAt(index)
+    }
+    if (index === text.length) return bytes
+  }
   if (!/[\udc80-\udcff]/.test(text) || text.isWellFormed()) return encoder.encode(text)
   const parts: number[] = []
   for (const character of text) {

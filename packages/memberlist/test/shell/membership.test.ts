@@ -76,6 +76,12 @@ describe('a cluster', () => {
     expect(a.stats().streams.blocked).toBe(0)
   })
 
+  it('finds no member if the name is undefined', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a')
+    expect(a.member(undefined)).toBeUndefined()
+  })
+
   it('detects no failures if probeIntervalMs is 0', async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], {

@@ -226,7 +226,7 @@ export class Snapshots {
 }
 
 function ranges(versions: Uint8Array): { protocol: VersionRange; delegate: VersionRange } {
-  const at = (index: number): number => versions.at(index) ?? 0
+  const at = (index: number): number => (index < versions.length ? versions[index] : 0)
   return {
     protocol: Object.freeze({ min: at(0), max: at(1), current: at(2) }),
     delegate: Object.freeze({ min: at(3), max: at(4), current: at(5) }),

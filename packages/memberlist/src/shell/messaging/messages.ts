@@ -11,7 +11,7 @@ import type { MemberlistNode } from '../node.ts'
 /** The name of the link request that carries a user message. The response confirms its arrival. */
 const MESSAGE = 'hearsay:message'
 const NOTHING = new Uint8Array(0)
-/** How often we check whether the links can still deliver the pending messages. */
+/** How often a pending message checks whether its link can still deliver it. */
 const LINK_CHECK_MS = 500
 
 /**
@@ -21,9 +21,6 @@ const LINK_CHECK_MS = 500
 export class Messages {
   private readonly node: MemberlistNode
   private links: LinkNode | undefined
-  /** A check for each message that is pending on a link. They share a timer, which is cheaper. */
-  private readonly linkChecks = new Set<() => void>()
-  private linkTimer: NodeJS.Timeout | undefined
   /** How many broadcasts the queue has dropped since the last warning. */
   private dropped = 0
   private warnAt = 0
@@ -129,10 +126,6 @@ export class Messages {
     )
   }
 
-  private readonly checkLinks = (): void => {
-    for (const check of this.linkChecks) check()
-  }
-
   private request(
     links: LinkNode,
     member: string,
@@ -141,8 +134,7 @@ export class Messages {
   ): Promise<RequestResult['outcome'] | 'aborted'> {
     return new Promise((resolve) => {
       const end = (outcome: RequestResult['outcome'] | 'aborted'): void => {
-        this.linkChecks.delete(checkLink)
-        if (this.linkChecks.size === 0) clearInterval(this.linkTimer)
+        clearInterval(linkCheck)
         signal?.removeEventListener('abort', abort)
         resolve(outcome)
       }
@@ -153,11 +145,9 @@ export class Messages {
       // A message that was sent always gets a result: the peer confirms it, or its connection
       // breaks. An unsent message could wait for a connection forever, so give up when the link can
       // no longer deliver.
-      const checkLink = (): void => {
+      const linkCheck = setInterval(() => {
         if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
-      }
-      if (this.linkChecks.size === 0) this.linkTimer = setInterval(this.checkLinks, LINK_CHECK_MS)
-      this.linkChecks.add(checkLink)
+      }, LINK_CHECK_MS)
       signal?.addEventListener('abort', abort)
       const settle = ({ outcome }: RequestResult): void => {
         end(outcome)
