@@ -30,6 +30,9 @@ export class AnswerSize {
     this.filledAt = undefined
     if (tookMs < NEAR_MS || tookMs > 2 * TARGET_MS) {
       this.bytes = Math.max(this.bytes / 2, kvLimits.messageBytes)
-    } else if (tookMs < TARGET_MS) this.bytes = Math.min(2 * this.bytes, MAX_BYTES)
+    } else if (tookMs < TARGET_MS) {
+      const factor = tookMs < TARGET_MS / 2 ? 4 : 2
+      this.bytes = Math.min(factor * this.bytes, MAX_BYTES)
+    }
   }
 }
