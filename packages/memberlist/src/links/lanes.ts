@@ -44,8 +44,8 @@ const UNNUMBERED = -1
  * lanes, which take turns to send a piece: one lane for topics, one for small requests and
  * responses, several for large ones, and one each for unordered and trailing messages.
  *
- * - Unordered messages are never overtaken. While a small request or response waits, they overtake
- *   any other frame.
+ * - Unordered messages are never overtaken. They overtake requests and responses, and the topic
+ *   frames that wait behind those.
  * - Trailing messages follow even large requests and responses. Any frame may overtake them, but a
  *   topic frame does so only if more than `windowBytes` of large frames are left.
  * - Nothing else overtakes a small request or response, since that may carry the writes to a map.
@@ -227,14 +227,15 @@ export class Lanes {
   /** Whether no queued frame has to arrive before the frame with this serial. */
   private isInOrder(lane: Lane, serial: number): boolean {
     if (this.unordered.hasBefore(serial)) return false
-    if (this.small.hasBefore(serial)) return lane === this.unordered
+    if (lane !== this.unordered && this.small.hasBefore(serial)) return false
     if (lane === this.trailing && this.large.some((each) => each.hasBefore(serial))) return false
     if (lane === this.topics && this.trailing.hasBefore(serial))
       return this.waitingBytes > this.limits.windowBytes
     const topic = this.topics.first
     if (topic === undefined || topic.serial >= serial || topic.isLarge) return true
+    if (lane !== this.unordered) return this.link.window.isSlow
     // A thin line seems to keep up for a second now and then, which is too long for a lock to wait.
-    return lane === this.unordered ? this.link.window.wasSlow : this.link.window.isSlow
+    return this.link.window.wasSlow || this.small.hasBefore(topic.serial)
   }
 
   private emit(now: number, frame: Uint8Array): void {
