@@ -16,6 +16,7 @@ import { seesListingRenewed } from './legacy/listing.ts'
 import { OlderReleases } from './legacy/older-releases.ts'
 import { ProxyVotes } from './legacy/proxy-votes.ts'
 import { Locks } from './locks/locks.ts'
+import { sendPlacesAhead } from './locks/places-ahead.ts'
 import { PolledLocks } from './locks/polled-locks.ts'
 import { QueuedLocks } from './locks/queued-locks.ts'
 import { BusyHolders } from './peers/busy-holders.ts'
@@ -103,6 +104,7 @@ export class Leasing {
     const parts = { node, joining, peers, agreement, reservations }
     const store = new CoordinatedStore({ ...parts, coordinator: connection.leases })
     const releases = node.add(new Releases(node, backend, store))
+    sendPlacesAhead(node, node.use(SharedWrites))
     this.locks.order = new PolledLocks(node, {
       backend,
       leases,

@@ -64,3 +64,34 @@ describe.each([
 it('wakes the next holder at a coordinator only after the last parts of a large value', async () => {
   expect(await handOver(await behindLine(1, 512, deployWithCoordinator), 1, 200_000)).toBe(1)
 })
+
+it('keeps a release behind published messages on a fast line, although a request waits too', async () => {
+  const { world, writer, other } = await behindLine(1, 20_000)
+  let count = 0
+  other.topic('t').subscribe(() => void count++)
+  other.handle('q', () => 1)
+  await world.advance(500)
+  const seen = new Promise((resolve) => {
+    void writer.lock('l', async () => {
+      resolve(other.lock('l', () => count))
+      await world.advance(500)
+      for (let index = 0; index < 200; index++) void writer.topic('t').publish('x'.repeat(1_000))
+      await Promise.resolve()
+      void writer.ask(other.self.name, 'q', 'x'.repeat(2_000))
+    })
+  })
+  expect(await world.during(seen)).toBe(200)
+})
+
+it('keeps the place of a waiter at a coordinator while its writes fill a slow line', async () => {
+  const { world, writer, other, write } = await behindLine(1, 128, deployWithCoordinator)
+  const order = []
+  const calls = [other.lock('l', () => world.advance(4_000))]
+  write(200, 1_000)
+  await world.advance(1_000)
+  calls.push(writer.lock('l', () => void order.push('first')))
+  await world.advance(2_000)
+  calls.push(other.lock('l', () => void order.push('second')))
+  await world.during(Promise.all(calls))
+  expect(order).toEqual(['first', 'second'])
+})

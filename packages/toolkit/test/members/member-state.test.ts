@@ -222,3 +222,40 @@ it('a known process name at a new address is treated as a restart only after gos
   await turn()
   expect(wires.told).toEqual(['b restarted', 'b x undefined>1'])
 })
+
+describe('an entry that arrives ahead of its change', () => {
+  async function delayed(...values) {
+    const wires = new Wires()
+    const [a, b] = [wires.add('a'), wires.add('b')]
+    await turn()
+    const changes: Change[] = []
+    wires.loses = (change) => changes.push(change) > 0
+    for (const value of values) {
+      b.set('x', value)
+      b.flush()
+    }
+    return { wires, a, changes }
+  }
+
+  it('is replaced by later changes, but not by earlier ones', async () => {
+    const { wires, a, changes } = await delayed(1, 2, 3)
+    a.receiveAhead('b', changes[1])
+    for (const change of changes) a.receive('b', change)
+    expect(wires.told).toEqual(['b x undefined>2', 'b x 2>3'])
+  })
+
+  it('is ignored if a later change has arrived', async () => {
+    const { a, changes } = await delayed(1, undefined)
+    for (const change of changes) a.receive('b', change)
+    a.receiveAhead('b', changes[0])
+    expect(a.get('b', 'x')).toBeUndefined()
+  })
+
+  it('is removed by a fetch if the changes were lost', async () => {
+    const { a, changes } = await delayed(1, undefined)
+    a.receiveAhead('b', changes[0])
+    a.missed('b')
+    await turn()
+    expect(a.get('b', 'x')).toBeUndefined()
+  })
+})

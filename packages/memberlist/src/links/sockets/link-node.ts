@@ -269,6 +269,11 @@ export class LinkNode {
     return this.links.connector.peers.get(name)?.link?.window.rampUpMs(this.clock.now()) ?? 0
   }
 
+  /** Whether earlier data for the member is waiting for room on its link. */
+  isBacklogged(name: string): boolean {
+    return (this.links.connector.peers.get(name)?.link?.lanes.queuedBytes ?? 0) > 0
+  }
+
   /** Like `canReach`, but also true for a member that is only slow to answer. */
   mayDeliver(name: string): boolean {
     return this.links.liveness.mayDeliver(name)

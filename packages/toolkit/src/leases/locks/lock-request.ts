@@ -27,7 +27,7 @@ export class LockRequest {
 
   constructor(name: string, ifAvailable: boolean, calledAt: number, place: number) {
     this.name = name
-    this.leaseName = `${RESERVED}lock:${name}`
+    this.leaseName = leaseNameOf(name)
     this.ifAvailable = ifAvailable
     this.calledAt = calledAt
     this.place = place
@@ -64,4 +64,8 @@ export interface LockOrder {
   leave?(name: string): void
   /** Called when no call in this process holds or waits for the lock any more. */
   unused?(name: string): void
+}
+
+export function leaseNameOf(lock: string): string {
+  return `${RESERVED}lock:${lock}`
 }

@@ -67,6 +67,8 @@ class PeerStateCopy {
   instanceId: string | undefined
   version = 0
   readonly entries = new Map<string, unknown>()
+  /** The versions of the entries that arrived ahead of their change. */
+  readonly ahead = new Map<string, number>()
   isFetching = false
   /** The changes that arrived during a fetch, up to `MAX_BUFFERED`. */
   buffered: Change[] = []
@@ -98,6 +100,7 @@ const ENTRIES_PER_CHANGE = 100
  * change fetches the whole state again.
  */
 export class MemberState {
+  onPublished: ((change: Change) => void) | undefined
   private readonly host: MemberStateHost
   private readonly members = new Map<string, PeerStateCopy>()
   private readonly own = new PeerStateCopy()
@@ -226,7 +229,26 @@ export class MemberState {
       this.missed(member)
     } else if (change.version > replica.version) {
       replica.version = change.version
-      for (const entry of change.entries) this.store(member, replica, entry)
+      for (const entry of change.entries) {
+        if (change.version < (replica.ahead.get(entry.id) ?? 0)) continue
+        replica.ahead.delete(entry.id)
+        this.store(member, replica, entry)
+      }
+    }
+  }
+
+  /**
+   * Applies some entries of a change that is still on its way. Earlier changes then leave these
+   * entries alone.
+   */
+  receiveAhead(member: string, { life, version, entries }: Change): void {
+    const replica = this.members.get(member)
+    if (replica?.instanceId !== life || replica.isFetching) return
+    for (const entry of entries) {
+      const known = replica.ahead.get(entry.id) ?? replica.version
+      if (version <= known || replica.ahead.size >= MAX_BUFFERED) continue
+      replica.ahead.set(entry.id, version)
+      this.store(member, replica, entry)
     }
   }
 
@@ -245,7 +267,9 @@ export class MemberState {
     if (this.hasStopped) return
     for (let first = 0; first < entries.length; first += ENTRIES_PER_CHANGE) {
       const some = entries.slice(first, first + ENTRIES_PER_CHANGE)
-      this.host.publish({ life: this.host.instanceId, version: ++this.own.version, entries: some })
+      const change = { life: this.host.instanceId, version: ++this.own.version, entries: some }
+      this.host.publish(change)
+      this.onPublished?.(change)
     }
   }
 
@@ -290,6 +314,7 @@ export class MemberState {
     for (const id of removed) this.store(member, replica, { id })
     replica.instanceId = first.life
     replica.version = first.version
+    replica.ahead.clear()
     this.host.synced(member)
     return true
   }

@@ -39,7 +39,9 @@ export interface RequestHost extends WaitParts {
   readonly keepAlive: Pick<KeepAlive, 'began' | 'finished'>
   self(): string
   /** Undefined until the links are open. */
-  links(): Pick<LinkNode, 'request' | 'send' | 'respond' | 'stalledMs' | 'rampUpMs'> | undefined
+  links():
+    | Pick<LinkNode, 'request' | 'send' | 'respond' | 'stalledMs' | 'rampUpMs' | 'isBacklogged'>
+    | undefined
   owns(key: string, handler: string): boolean
   countMalformed(): void
   /** Sends pending presence changes, which must arrive before the next request or response. */
@@ -178,6 +180,11 @@ export class Requests {
   /** How much longer the member's answers may be late because its link is still gaining speed. */
   rampUpMs(member: string): number {
     return this.host.links()?.rampUpMs(member) ?? 0
+  }
+
+  /** Whether earlier data for the member is waiting for room on its link. */
+  isBacklogged(member: string): boolean {
+    return this.host.links()?.isBacklogged(member) === true
   }
 
   /** How long ago bulk data last moved to or from any of these members. Infinity if it never has. */

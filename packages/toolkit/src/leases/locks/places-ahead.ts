@@ -1,0 +1,31 @@
+import { isChange } from '../../node/members/member-state-wire.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import type { SharedWrites } from '../../node/shared-writes.ts'
+import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
+import { leaseNameOf } from './lock-request.ts'
+
+/** A one-way message with part of a change of the member state. Releases before 0.11 ignore it. */
+const PLACES = 'hearsay:lock-places'
+
+/**
+ * The member state travels behind bulk data, so on a slow line other processes would overtake a
+ * waiter whose place they do not know yet. Each change of a place is therefore also sent ahead.
+ */
+export function sendPlacesAhead(node: ClusterNode, writes: SharedWrites): void {
+  const { membership, requests, state } = node
+  requests.handle(PLACES, isChange, (change, { from }) => state.receiveAhead(from, change))
+  state.onPublished = (change) => {
+    const places = change.entries.filter(
+      ({ id }) => id.startsWith(PLACE) || id.startsWith(LAST_PLACE),
+    )
+    if (places.length === 0) return
+    for (const { name } of membership.peers) {
+      if (!requests.isBacklogged(name)) continue
+      // Giving up a place wakes the next holder, which must first get the writes under that lock.
+      const entries = places.filter(
+        ({ id }) => !writes.mayLack(name, leaseNameOf(id.slice(id.indexOf(':') + 1))),
+      )
+      if (entries.length > 0) requests.send(name, PLACES, { ...change, entries }, 'unordered')
+    }
+  }
+}
