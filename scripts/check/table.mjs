@@ -68,6 +68,8 @@ const storeFaults = (...flags) => typeScriptTool('test/guarantees/store-faults/m
 const fixedSeeds = `--seeds=${IS_ALL ? 60 : 20}`
 /** Each night gets seeds that no earlier night had. A failure prints how to replay its seed. */
 const firstSeedOfToday = (perDay = 1_000) => perDay * Math.floor(Date.now() / 86_400_000) + 1
+const onSlowLines = (...flags) =>
+  deployments('--slow-lines', '--seeds=100', `--from=${firstSeedOfToday()}`, ...flags)
 
 /** It has the machine to itself, as it has for a contributor. */
 const first = [check('sources', 'unit', unitTests)]
@@ -137,6 +139,8 @@ const untimed = [
   slow('guarantees', 'deployments-coordinator-slow', () =>
     deployments(`--from=${firstSeedOfToday()}`, '--coordinator'),
   ),
+  slow('guarantees', 'deployments-lines', () => onSlowLines()),
+  slow('guarantees', 'deployments-coordinator-lines', () => onSlowLines('--coordinator')),
   slow('guarantees', 'store-faults-slow', () =>
     storeFaults('--seeds=10000', `--from=${firstSeedOfToday(10_000)}`),
   ),

@@ -34,6 +34,7 @@ export function bulk(context: Context): Checker {
     episode = fleet.episode
     const kind = draws.pick(Object.keys(bursts))
     fleet.log(sender.id, `SENDS ${kind}`)
+    fleet.bulk.missingAt = Number.POSITIVE_INFINITY
     const before = keys
     bursts[kind](sender).catch(allowing(context))
     if (keys > before) fleet.emit('wroteBulk', sender)
@@ -57,8 +58,9 @@ export function bulk(context: Context): Checker {
     },
     tick: () => {
       const { bulk: waits, now, running } = fleet
-      if (unsettled() === undefined) waits.isLocked = false
-      else waits.missingAt = now
+      const isSettled = unsettled() === undefined
+      waits.missingAt = isSettled ? Math.min(waits.missingAt, now) : Number.POSITIVE_INFINITY
+      if (isSettled && waits.holder === undefined) waits.isLocked = false
       if (waits.isLocked) waits.lockedAt = now
       const lacking = running.filter(({ cluster }) => cluster.map('bulk').size < keys)
       const mustFetch = waits.isLocked && running.length - lacking.length > 1

@@ -54,6 +54,7 @@ export function locks(context: Context): Checker {
       .catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
     waiting.delete(replica)
     busy.delete(replica)
+    if (fleet.bulk.holder === replica.id) fleet.bulk.holder = undefined
   }
 
   fleet.on('woke', (replica) => {
@@ -61,6 +62,7 @@ export function locks(context: Context): Checker {
   })
   fleet.on('wroteBulk', (writer) => {
     fleet.bulk.isLocked = holders.active.some(({ replica }) => replica === writer)
+    fleet.bulk.holder = fleet.bulk.isLocked ? writer.id : undefined
   })
   fleet.on('batch', (first, durationMs) => {
     const batch = ({ cluster }: Replica, work: (lease: Lease) => unknown): void =>
