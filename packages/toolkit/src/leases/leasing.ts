@@ -16,7 +16,6 @@ import { seesListingRenewed } from './legacy/listing.ts'
 import { OlderReleases } from './legacy/older-releases.ts'
 import { ProxyVotes } from './legacy/proxy-votes.ts'
 import { Locks } from './locks/locks.ts'
-import { sendPlacesAhead } from './locks/places-ahead.ts'
 import { PolledLocks } from './locks/polled-locks.ts'
 import { QueuedLocks } from './locks/queued-locks.ts'
 import { BusyHolders } from './peers/busy-holders.ts'
@@ -104,12 +103,12 @@ export class Leasing {
     const parts = { node, joining, peers, agreement, reservations }
     const store = new CoordinatedStore({ ...parts, coordinator: connection.leases })
     const releases = node.add(new Releases(node, backend, store))
-    sendPlacesAhead(node, node.use(SharedWrites))
     this.locks.order = new PolledLocks(node, {
       backend,
       leases,
       peers,
       copy: node.use(InitialCopy),
+      writes: node.use(SharedWrites),
     })
     return backend.switchTo(coordinator.name, connection, store, agreement, releases)
   }

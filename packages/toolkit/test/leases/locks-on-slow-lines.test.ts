@@ -65,6 +65,16 @@ it('wakes the next holder at a coordinator only after the last parts of a large 
   expect(await handOver(await behindLine(1, 512, deployWithCoordinator), 1, 200_000)).toBe(1)
 })
 
+it('makes no waiter at a coordinator poll out of turn while the writes are on their way', async () => {
+  expect(await handOver(await behindLine(1, 128, deployWithCoordinator), 200, 1_000)).toBe(200)
+})
+
+it('passes a lock on at a coordinator if the writer crashes while its writes are on their way', async () => {
+  const line = await behindLine(1, 128, deployWithCoordinator)
+  void line.world.advance(4_000).then(() => line.world.processes[1].powerOff())
+  expect(await line.timed(handOver(line, 1_000, 1_000))).toBeLessThan(20_000)
+})
+
 it('keeps a release behind published messages on a fast line, although a request waits too', async () => {
   const { world, writer, other } = await behindLine(1, 20_000)
   let count = 0

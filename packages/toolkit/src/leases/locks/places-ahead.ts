@@ -10,6 +10,9 @@ const PLACES = 'hearsay:lock-places'
 /**
  * The member state travels behind bulk data, so on a slow line other processes would overtake a
  * waiter whose place they do not know yet. Each change of a place is therefore also sent ahead.
+ *
+ * A member that still lacks our writes under that lock gets the place as a negative number. That
+ * keeps us first in its queue until the real change arrives, behind those writes.
  */
 export function sendPlacesAhead(node: ClusterNode, writes: SharedWrites): void {
   const { membership, requests, state } = node
@@ -21,11 +24,12 @@ export function sendPlacesAhead(node: ClusterNode, writes: SharedWrites): void {
     if (places.length === 0) return
     for (const { name } of membership.peers) {
       if (!requests.isBacklogged(name)) continue
-      // Giving up a place wakes the next holder, which must first get the writes under that lock.
-      const entries = places.filter(
-        ({ id }) => !writes.mayLack(name, leaseNameOf(id.slice(id.indexOf(':') + 1))),
+      const entries = places.map(({ id, value }) =>
+        id.startsWith(PLACE) && writes.mayLack(name, leaseNameOf(id.slice(PLACE.length)))
+          ? { id, value: -Math.max(1, Number(value ?? 0)) }
+          : { id, value },
       )
-      if (entries.length > 0) requests.send(name, PLACES, { ...change, entries }, 'unordered')
+      requests.send(name, PLACES, { ...change, entries }, 'unordered')
     }
   }
 }

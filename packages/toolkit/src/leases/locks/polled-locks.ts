@@ -2,6 +2,7 @@ import { backoff } from '@hearsay/memberlist/internal'
 import { number } from '../../common/shapes.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import type { SharedWrites } from '../../node/shared-writes.ts'
 import type { Backend } from '../holder/backend.ts'
 import type { Holding } from '../holder/holding.ts'
 import type { Decision, Leases } from '../holder/leases.ts'
@@ -11,6 +12,7 @@ import { Batcher } from '../store/batcher.ts'
 import { MAX_NAMES } from '../store/lease-store.ts'
 import { LeaderTurn } from './leader-turn.ts'
 import type { LockOrder, LockRequest } from './lock-request.ts'
+import { sendPlacesAhead } from './places-ahead.ts'
 import { PollingPlaces } from './polling-places.ts'
 
 /**
@@ -36,6 +38,7 @@ interface Parts {
   readonly leases: Leases
   readonly peers: PeerStore
   readonly copy: InitialCopy
+  readonly writes: SharedWrites
 }
 
 /**
@@ -48,6 +51,7 @@ export class PolledLocks implements LockOrder {
   private readonly leases: Leases
   private readonly peers: PeerStore
   private readonly copy: InitialCopy
+  private readonly writes: SharedWrites
   /**
    * Batches the polls of all locks into a few calls, which leaves the store's connections free for
    * claims.
@@ -55,12 +59,14 @@ export class PolledLocks implements LockOrder {
   private readonly polls: Batcher<string, Decision>
   private readonly byName = new Map<string, PollingPlaces>()
 
-  constructor(node: ClusterNode, { backend, leases, peers, copy }: Parts) {
+  constructor(node: ClusterNode, { backend, leases, peers, copy, writes }: Parts) {
     this.node = node
     this.backend = backend
     this.leases = leases
     this.peers = peers
     this.copy = copy
+    this.writes = writes
+    sendPlacesAhead(node, writes)
     this.polls = new Batcher(BATCHES, (names) => leases.acquire(names))
     this.watch(PLACE, (places, member, place) => places.notePlace(member, place))
     this.watch(LAST_PLACE, (places, member, place) => places.noteLastPlace(member, place))
@@ -125,13 +131,15 @@ export class PolledLocks implements LockOrder {
     let polls = 0
     const yields = ifAvailable && !(await places.turn.until(() => places.isFirst, PLACE_LAG_MS))
     const isBehind = (): boolean => !ifAvailable && !places.isFirst && !this.backend.isFailing
+    const lacksOurs = (member: string): boolean =>
+      this.writes.mayLack(member, leaseName) && this.node.requests.isBacklogged(member)
     let gaveWayAt: number | undefined
     while (!isOver() && !yields) {
       if (isBehind()) {
         const { moves } = places
         queueUp()
         await places.turn.until(() => places.isFirst || isOver(), BEHIND_POLL_MS)
-        if (isOver() || places.moves !== moves) continue
+        if (isOver() || places.moves !== moves || places.awaitsWrites(lacksOurs)) continue
       }
       const wasBehind = isBehind()
       const decision = await turn.during(this.polls.add(leaseName))

@@ -27,7 +27,7 @@ export class PollingPlaces {
   /**
    * The queue position of each other process's first waiting `lock` call, by member name. A holder
    * announces position 0 while others wait. `lastPlaces` has the position of a process's latest
-   * call, if that is further back.
+   * call, if that is further back. `sendPlacesAhead` explains negative positions.
    */
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
@@ -59,7 +59,7 @@ export class PollingPlaces {
   /** Whether some process is known to hold the lock, or to be releasing it. */
   get hasHolder(): boolean {
     return (
-      this.isHeld || [...this.places].some(([member, place]) => place === 0 && this.answers(member))
+      this.isHeld || [...this.places].some(([member, place]) => place <= 0 && this.answers(member))
     )
   }
 
@@ -72,6 +72,13 @@ export class PollingPlaces {
     return true
   }
 
+  /** Whether the queue stands still because a former holder's writes are on their way. */
+  awaitsWrites(lacksOurs: (member: string) => boolean): boolean {
+    return [...this.places].some(
+      ([member, place]) => (place < 0 || lacksOurs(member)) && this.answers(member),
+    )
+  }
+
   /**
    * Returns the place of a new call. Consecutive calls share a place, unless another process queued
    * between them.
@@ -81,7 +88,11 @@ export class PollingPlaces {
     // processes. Otherwise they would find the lock free between the two calls, and overtake the
     // second.
     if (this.lastPlace > 0 && this.announcement === 'unannounced') this.announcement = 'announced'
-    const highest = Math.max(0, ...this.places.values(), ...this.lastPlaces.values())
+    const highest = Math.max(
+      0,
+      ...Array.from(this.places.values(), Math.abs),
+      ...this.lastPlaces.values(),
+    )
     if (highest >= this.lastPlace) this.lastPlace = highest + 1
     this.publish()
     return this.lastPlace
