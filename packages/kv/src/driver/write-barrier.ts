@@ -67,10 +67,13 @@ export class WriteBarrier {
     return new Map(waits)
   }
 
-  /** Whether the member has yet to confirm the writes of some `wait`, even one that timed out. */
-  isAwaiting(member: string): boolean {
+  /**
+   * Returns a function that tells whether the member has yet to confirm the writes of the calls of
+   * `wait` so far, even those that timed out.
+   */
+  watch(member: string): () => boolean {
     const peer = this.driver.replica.peers.get(member)
-    return peer !== undefined && this.receipts.get(peer)?.isRunning === true
+    return (peer && this.receipts.get(peer)?.watch()) ?? (() => false)
   }
 
   /** Transfers all current entries to the member, and resolves with whether that succeeded. */
@@ -88,7 +91,6 @@ export class WriteBarrier {
  * transfer share the next one.
  */
 class WriteReceipts {
-  isRunning = false
   private readonly driver: ReplicaDriver
   private readonly lastWriteIn: Float64Array
   private readonly member: string
@@ -106,6 +108,7 @@ class WriteReceipts {
    * calls of `wait` can share that transfer, so this is the lowest `mark` that they passed.
    */
   private nextMark: number | undefined
+  private isRunning = false
   private progressAt = 0
   private wake: (() => void) | undefined
 
@@ -152,6 +155,11 @@ class WriteReceipts {
       this.nextMark = Math.min(mark, this.nextMark ?? mark)
       if (!this.isRunning) void this.run()
     })
+  }
+
+  watch(): () => boolean {
+    const last = this.transfers + (this.nextMark === undefined ? 0 : 1)
+    return () => this.isRunning && this.transfers <= last && this.isPresent()
   }
 
   confirmed(digests: readonly number[]): void {

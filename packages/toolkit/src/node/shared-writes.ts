@@ -18,8 +18,11 @@ export interface WriteBarrier {
     timeoutMs: number,
     graceMs: (member: string) => number,
   ): ReadonlyMap<string, Promise<boolean>>
-  /** Whether the member has yet to confirm the writes of some `wait`, even one that timed out. */
-  isAwaiting(member: string): boolean
+  /**
+   * Returns a function that tells whether the member has yet to confirm the writes of the calls of
+   * `wait` so far, even those that timed out.
+   */
+  watch(member: string): () => boolean
   /** Sends the member all data that this process has now, and resolves with whether it arrived. */
   handOver(member: string): Promise<boolean>
 }
@@ -44,6 +47,7 @@ const TIMEOUT_MS = 2_000
 const NOTICE_MS = 100
 /** A member that lacks the writes of this many leases counts as lacking those of every lease. */
 const MAX_UNCONFIRMED = 1_000
+const EVERY_LEASE = ''
 
 /**
  * Ensures that the next holder of a lease sees the previous holder's writes to maps, without
@@ -71,7 +75,7 @@ export class SharedWrites {
   /** The members from which our latest attempt to fetch map writes has failed. */
   private readonly silent = new Set<string>()
   /** For each member, the leases that were released although it had not confirmed their writes. */
-  private readonly unconfirmed = new Map<string, Set<string>>()
+  private readonly unconfirmed = new Map<string, Map<string, () => boolean>>()
   private notices = 0
   private fetching: Promise<void> | undefined
 
@@ -118,8 +122,9 @@ export class SharedWrites {
    */
   mayLack(member: string, lease?: string): boolean {
     const leases = this.unconfirmed.get(member)
-    if (leases === undefined || this.barrier?.isAwaiting(member) !== true) return false
-    return lease === undefined || leases.has(lease) || leases.size === MAX_UNCONFIRMED
+    if (leases === undefined) return false
+    const names = lease === undefined ? [...leases.keys()] : [lease, EVERY_LEASE]
+    return names.some((name) => leases.get(name)?.())
   }
 
   /**
@@ -128,11 +133,12 @@ export class SharedWrites {
    */
   async passOn(lease: string, mark: number): Promise<void> {
     const { capabilities, clock, membership, requests } = this.node
-    const { unconfirmed } = this
+    const { barrier, unconfirmed } = this
+    if (barrier === undefined) return
     for (const name of unconfirmed.keys()) if (!this.mayLack(name)) unconfirmed.delete(name)
     // A member is not late while our own link holds back writes that its line could carry.
     const graceMs = (name: string): number => requests.rampUpMs(name)
-    const receipts = [...(this.barrier?.wait(mark, TIMEOUT_MS, graceMs) ?? [])]
+    const receipts = [...barrier.wait(mark, TIMEOUT_MS, graceMs)]
     // A notice tells a slow member to fetch our writes, but this process may exit before that
     // fetch. So send notices only after another member has confirmed the writes. The slow member
     // can then fetch them from that member.
@@ -148,8 +154,9 @@ export class SharedWrites {
     const lacking = (await Promise.all(waits)).flat()
     if (lacking.length === 0) return
     for (const name of lacking) {
-      const leases = unconfirmed.get(name) ?? new Set()
-      if (leases.size < MAX_UNCONFIRMED) unconfirmed.set(name, leases.add(lease))
+      const leases = unconfirmed.get(name) ?? new Map<string, () => boolean>()
+      leases.set(leases.size < MAX_UNCONFIRMED ? lease : EVERY_LEASE, barrier.watch(name))
+      unconfirmed.set(name, leases)
       requests.send(name, END_OF_WRITES, undefined, 'trailing')
     }
     this.warn(

@@ -42,6 +42,20 @@ describe.each([
       expect(await timed(cluster.lock('unrelated', () => undefined))).toBeLessThan(2_000)
   })
 
+  it('a lock whose own writes have arrived does not wait for those of a later lock', async () => {
+    const { world, writer, other, write, timed } = await behindLine(at, 128)
+    await world.during(writer.lock('early', () => write(50, 1_000)))
+    await world.during(
+      writer.lock(
+        'late',
+        () => void writer.map('m').set('large', 'x'.repeat(900_000), { acks: 0 }),
+      ),
+    )
+    await world.advance(20_000)
+    for (const cluster of [writer, other])
+      expect(await timed(cluster.lock('early', () => undefined))).toBeLessThan(2_000)
+  })
+
   it('the call that made them under a lock returns after 2 s', async () => {
     const { writer, write, timed } = await behindLine(at, 128)
     expect(await timed(writer.lock('l', () => write(200, 1_000)))).toBeLessThan(2_100)
