@@ -1,6 +1,6 @@
 import { kvLimits } from '../limits.ts'
 
-/** An answer that is delivered sooner has lost no time to distance. */
+/** A peer that has ever got an answer this quickly is nearby, so it is late only when it is busy. */
 const NEAR_MS = 40
 /** Answers grow while they are delivered within this time, and shrink if they take twice as long. */
 const TARGET_MS = 1_250
@@ -15,20 +15,27 @@ const MAX_WRITES = 2_000
  */
 export class AnswerSize {
   private bytes: number = kvLimits.messageBytes
-  private filledAt: number | undefined
+  private startedAt = 0
+  private isFilled = false
+  private isNear = false
+
+  started(now: number): void {
+    this.startedAt = now
+    this.isFilled = false
+  }
 
   /** Whether an answer with so many writes has room for another, which would make it `bytes` long. */
-  admits(now: number, writes: number, bytes: number): boolean {
+  admits(writes: number, bytes: number): boolean {
     if (writes === 0 || (bytes <= this.bytes && writes < MAX_WRITES)) return true
-    this.filledAt = now
+    this.isFilled = true
     return false
   }
 
   finished(now: number): void {
-    if (this.filledAt === undefined) return
-    const tookMs = now - this.filledAt
-    this.filledAt = undefined
-    if (tookMs < NEAR_MS || tookMs > 2 * TARGET_MS) {
+    const tookMs = now - this.startedAt
+    this.isNear ||= tookMs < NEAR_MS
+    if (!this.isFilled) return
+    if (this.isNear || tookMs > 2 * TARGET_MS) {
       this.bytes = Math.max(this.bytes / 2, kvLimits.messageBytes)
     } else if (tookMs < TARGET_MS) {
       const factor = tookMs < TARGET_MS / 2 ? 4 : 2

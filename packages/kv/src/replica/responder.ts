@@ -44,6 +44,7 @@ export class ReplicaResponder {
       this.core.refuse('overload', peer.name)
       return
     }
+    peer.answerSize.started(this.core.at.now)
     const answer = this.answerTo(message, peer.answerSize)
     const writes = 'writes' in answer ? answer.writes : []
     answering.set(peer.name, { request: message, writes, isSent: false, waiting: [] })
@@ -156,7 +157,7 @@ export class ReplicaResponder {
           continue
         }
         const size = bytesWithoutLargeValue(write)
-        if (!limit.admits(this.core.at.now, writes.length, bytes + size)) return answer(doneLeaves)
+        if (!limit.admits(writes.length, bytes + size)) return answer(doneLeaves)
         bytes += size
         if (unmatched.size === 0) roomLeft -= valueBytes
         writes.push(withoutLargeValue(write))
@@ -173,7 +174,7 @@ export class ReplicaResponder {
       const write = this.core.state.entries.get(key)
       if (write === undefined) continue
       bytes += WRITE_HEADER_BYTES + key.length + write.valueBytes
-      if (!limit.admits(this.core.at.now, writes.length, bytes)) break
+      if (!limit.admits(writes.length, bytes)) break
       writes.push(write)
     }
     return writes
