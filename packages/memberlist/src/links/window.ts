@@ -123,7 +123,8 @@ export class LinkWindow {
   get kbitPerSecond(): number | undefined {
     const { saturation, sample } = this
     if (saturation === undefined || sample.since - saturation.since < RATE_MS) return undefined
-    return (8 * (this.confirmedBytes - saturation.offset)) / (sample.since - saturation.since)
+    const bytes = this.confirmedBytes - sample.bytes - saturation.offset
+    return (8 * bytes) / (sample.since - saturation.since)
   }
 
   get needsCheckpoint(): boolean {
