@@ -63,7 +63,7 @@ describe('When a store leaves while its only peer is still copying its keys,', (
     onSourceLost(stays.store, (member) => lost.push(member))
     await cluster.until(() => stays.store.stats().keys > 0)
     const leave = async () => {
-      await cluster.finish(goes.list.leave({ timeoutMs: 1_000 }))
+      await cluster.finish(goes.list.leave({ timeoutMs: 600 }))
       await cluster.until(() => stays.store.stats().peers === 0)
     }
     return { goes, stays, lost, leave }
