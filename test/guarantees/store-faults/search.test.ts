@@ -67,3 +67,7 @@ it('the fault search replays a seed exactly, with or without a trace', async () 
   expect((await runPlan(plan, builds)).steps).toBe(traced.steps)
   expect((await runPlan(plan, builds, 'details')).trace).toEqual(traced.trace)
 })
+
+it('two new members do not take their copies for complete if the source died in the middle of a leaf', async () => {
+  expect((await runPlan(drawPlan(208_200_129), pinnedBuilds)).violations).toEqual([])
+})

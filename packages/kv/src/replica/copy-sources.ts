@@ -122,10 +122,13 @@ export class CopySources {
     for (const [name, { offer, tried }] of this.lost) {
       // New writes fill empty leaves too, and would in time hide the loss. So the leaves count only
       // once for each peer, right after we have copied that peer.
+      const isFilled = !tried.has(peer) && (offer === undefined || this.hasFilled(offer))
+      // An answer can end in the middle of a leaf, which then only looks filled. An empty peer, or
+      // one whose own copy broke off, is no evidence that the rest has arrived.
+      const mayHaveRest = peer.sum !== 0 && !this.unfinishedAt.get(peer)?.includes(name)
       const isRecovered =
-        offer === undefined
-          ? !tried.has(peer) && peer.sum !== 0 && !this.unfinishedAt.get(peer)?.includes(name)
-          : (!tried.has(peer) && this.hasFilled(offer)) || this.hasReceived(offer)
+        (isFilled && (mayHaveRest || offer?.leaves.size === 0)) ||
+        (offer !== undefined && this.hasReceived(offer))
       const isBack = originId !== undefined && originId === offer?.originId
       if (isRecovered || isBack) this.lost.delete(name)
       else tried.add(peer)
