@@ -25,6 +25,8 @@ interface Offer {
   readonly history: ReplicaHistory | undefined
   /** The leaves of the hash tree in which the peer has entries that we have not fetched. */
   readonly leaves: Set<number>
+  /** Whether some of those leaves were empty here, as they are at a new member. */
+  readonly hadEmptyLeaves: boolean
   /** For each leaf, one key whose large value the peer has announced but not sent. */
   readonly announced: Map<number, string>
 }
@@ -34,6 +36,8 @@ interface LostSource {
   readonly offer: Offer | undefined
   /** The peers that we have caught up with since the loss, without getting the missing keys. */
   readonly tried: WeakSet<ReplicaPeer>
+  /** Those of them that filled our leaves, but may have had only a part of the keys themselves. */
+  readonly doubted: WeakSet<ReplicaPeer>
 }
 
 /**
@@ -80,14 +84,18 @@ export class CopySources {
   /** Records the peer's first answer in a comparison. */
   offered(
     peer: ReplicaPeer,
-    { originId, history, leaves }: Omit<Offer, 'announced' | 'receivedAt'>,
+    { originId, history, leaves }: Pick<Offer, 'originId' | 'history' | 'leaves'>,
   ): void {
     if (peer.isCopied) return
     const before = this.offers.get(peer)
     // A member can restart, and lose its keys, before gossip notices that it was gone.
     if (before !== undefined && before.originId !== originId) this.interrupted(peer)
     const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
-    this.offers.set(peer, { originId, history, leaves, announced, receivedAt: this.now() })
+    const hadEmptyLeaves =
+      before?.hadEmptyLeaves === true ||
+      [...leaves].some((leaf) => this.state.entries.leafSum(leaf) === 0)
+    const receivedAt = this.now()
+    this.offers.set(peer, { originId, history, leaves, hadEmptyLeaves, announced, receivedAt })
   }
 
   /** Records that these leaves have arrived. They may become empty later, when tombstones end. */
@@ -109,7 +117,7 @@ export class CopySources {
     // A leaving member may have handed us all its entries, although no comparison has finished.
     const isComplete =
       offer === undefined ? sum === 0 || sum === this.state.entries.total : this.hasReceived(offer)
-    if (!isComplete) this.lost.set(name, { offer, tried: new WeakSet() })
+    if (!isComplete) this.lost.set(name, { offer, tried: new WeakSet(), doubted: new WeakSet() })
   }
 
   /**
@@ -119,16 +127,17 @@ export class CopySources {
   caughtUp(peer: ReplicaPeer, originId?: string): void {
     this.offers.delete(peer)
     if (peer.sum !== 0) this.noteCopied(peer.name)
-    for (const [name, { offer, tried }] of this.lost) {
+    for (const [name, { offer, tried, doubted }] of this.lost) {
       // New writes fill empty leaves too, and would in time hide the loss. So the leaves count only
       // once for each peer, right after we have copied that peer.
       const isFilled = !tried.has(peer) && (offer === undefined || this.hasFilled(offer))
       // An answer can end in the middle of a leaf, which then only looks filled. An empty peer, or
       // one whose own copy broke off, is no evidence that the rest has arrived.
       const mayHaveRest = peer.sum !== 0 && !this.unfinishedAt.get(peer)?.includes(name)
+      const mayBeCut = offer === undefined || (offer.hadEmptyLeaves && offer.leaves.size > 0)
+      if (isFilled) doubted.add(peer)
       const isRecovered =
-        (isFilled && (mayHaveRest || offer?.leaves.size === 0)) ||
-        (offer !== undefined && this.hasReceived(offer))
+        (isFilled && (mayHaveRest || !mayBeCut)) || (offer !== undefined && this.hasReceived(offer))
       const isBack = originId !== undefined && originId === offer?.originId
       if (isRecovered || isBack) this.lost.delete(name)
       else tried.add(peer)
@@ -168,14 +177,14 @@ export class CopySources {
   }
 
   /**
-   * Records a peer's `unfinished` list. If a source goes away before it has made us an offer, only
-   * that list shows whether the peer has just a part of its keys.
+   * Records a peer's `unfinished` list. If a source goes away, only that list shows whether the
+   * peer has just a part of its keys.
    */
   reportedUnfinished(peer: ReplicaPeer, names: readonly string[] = []): void {
     for (const name of this.unfinishedAt.get(peer) ?? []) {
       const source = this.lost.get(name)
       // The peer has finished that copy, so it is worth another try.
-      if (source?.offer === undefined && !names.includes(name)) source?.tried.delete(peer)
+      if (source?.doubted.has(peer) === true && !names.includes(name)) source.tried.delete(peer)
     }
     this.unfinishedAt.set(peer, names)
   }
