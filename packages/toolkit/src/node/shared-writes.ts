@@ -139,6 +139,7 @@ export class SharedWrites {
     // A member is not late while our own link holds back writes that its line could carry.
     const graceMs = (name: string): number => requests.rampUpMs(name)
     const receipts = [...barrier.wait(mark, TIMEOUT_MS, graceMs)]
+    const watchers = new Map(receipts.map(([name]) => [name, barrier.watch(name)]))
     // A notice tells a slow member to fetch our writes, but this process may exit before that
     // fetch. So send notices only after another member has confirmed the writes. The slow member
     // can then fetch them from that member.
@@ -153,9 +154,10 @@ export class SharedWrites {
     })
     const lacking = (await Promise.all(waits)).flat()
     if (lacking.length === 0) return
-    for (const name of lacking) {
+    for (const [name, isLacking] of watchers) {
+      if (!lacking.includes(name)) continue
       const leases = unconfirmed.get(name) ?? new Map<string, () => boolean>()
-      leases.set(leases.size < MAX_UNCONFIRMED ? lease : EVERY_LEASE, barrier.watch(name))
+      leases.set(leases.size < MAX_UNCONFIRMED ? lease : EVERY_LEASE, isLacking)
       unconfirmed.set(name, leases)
       requests.send(name, END_OF_WRITES, undefined, 'trailing')
     }
