@@ -175,7 +175,8 @@ test('A storage never writes while it compacts a range, and writes between two r
   vi.spyOn(Ledger.prototype, 'sampleKeys').mockReturnValue([Buffer.from('a'), Buffer.from('b')])
   // Without a large value, the batch would take another way into LevelDB.
   const write = () => storage.write(batchOf({ key: 'v'.repeat(10_000) }))
-  const [events, writes] = [[], []]
+  const events = []
+  const writes: Promise<unknown>[] = []
   for (const name of ['batch', 'compactRange']) {
     const real = ClassicLevel.prototype[name]
     vi.spyOn(ClassicLevel.prototype, name).mockImplementation(function (...given) {
