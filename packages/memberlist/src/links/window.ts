@@ -193,13 +193,11 @@ export class LinkWindow {
     sample.bytes += checkpoint.offset - this.confirmedBytes
     this.confirmedBytes = checkpoint.offset
     const isKeptUp = hasKeptUp(sample)
-    const isSteady = isKeptUp && hasKeptUp(this.former)
-    // A thin line also catches up in one sample after each retransmission.
-    if ((this.wasSlow ? isSteady : isKeptUp) || sample.bytes > LOSS_BURST_BYTES)
+    if (isKeptUp || sample.bytes > LOSS_BURST_BYTES)
       this.resize(Math.max(this.bytes, 2 * sample.bytes))
     // If there was too little data to fill the window, the line was not the limit.
     const isDrained = this.checkpoints.length === 0 && !isWaiting
-    if (isDrained || isSteady) this.saturation = undefined
+    if (isDrained || (isKeptUp && hasKeptUp(this.former))) this.saturation = undefined
     // Skip doublings on a fast line, since each costs a busy process a long turn.
     const isBurst =
       now - sample.since <= BURST_MS && sample.bytes >= KEPT_UP_SHARE * limits.firstWindowBytes
