@@ -28,8 +28,8 @@ interface Listener {
 export const MAP_HANDLER = 'hearsay:map'
 
 /**
- * Sends a message to a member. Resolves when the message has been delivered or the attempt has
- * failed. After a failed attempt, the message may still have arrived.
+ * Sends a message to a member. Resolves when the message has been delivered, or with false when the
+ * attempt has failed. After a failed attempt, the message may still have arrived.
  */
 export type Send = (member: string, message: Uint8Array) => Promise<unknown>
 
@@ -200,9 +200,10 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   ): Promise<void> {
     // The driver does not resend a lost message. The replica repeats unanswered requests, and a
     // member that missed a push finds those writes when it next compares its entries with ours.
-    if (!this.isClosed) await this.sendTo?.(member, bytes)
+    const isDelivered = !this.isClosed && (await this.sendTo?.(member, bytes)) !== false
     this.undelivered.delete(member, bytes)
-    if (token !== undefined && !this.isClosed) this.replica.sendFinished(this.instant(), token)
+    if (token === undefined || this.isClosed) return
+    this.replica.sendFinished(this.instant(), token, isDelivered)
   }
 
   private async load(storage: Storage): Promise<void> {

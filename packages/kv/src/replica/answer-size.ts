@@ -31,8 +31,9 @@ export class AnswerSize {
     return false
   }
 
-  finished(now: number): void {
-    const tookMs = now - this.startedAt
+  finished(now: number, isDelivered: boolean): void {
+    // A send can fail at once, however distant or slow the line is.
+    const tookMs = isDelivered ? now - this.startedAt : Number.POSITIVE_INFINITY
     this.isNear ||= tookMs < NEAR_MS
     if (!this.isFilled) return
     if (this.isNear || tookMs > 2 * TARGET_MS) {

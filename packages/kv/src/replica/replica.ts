@@ -263,10 +263,10 @@ export class Replica {
     }
   }
 
-  sendFinished(at: Instant, token: SendToken): void {
+  sendFinished(at: Instant, token: SendToken, isDelivered = true): void {
     this.enter(at)
     const peer = this.peers.get(token.member)
-    if (token.kind === 'answer') this.responder.finished(token.member)
+    if (token.kind === 'answer') this.responder.finished(token.member, isDelivered)
     else if (peer !== undefined) this.pushes.finished(peer)
   }
 

@@ -56,13 +56,13 @@ export class ReplicaResponder {
    * Called when an answer was delivered or lost. Answers the requests that the peer has sent in the
    * meantime.
    */
-  finished(member: string): void {
+  finished(member: string, isDelivered: boolean): void {
     const { answering, peers } = this.core
     const pending = answering.get(member)
     const peer = peers.get(member)
     answering.delete(member)
     if (peer === undefined || pending === undefined) return
-    peer.answerSize.finished(this.core.at.now)
+    peer.answerSize.finished(this.core.at.now, isDelivered)
     // A peer repeats its request while our answer crosses a slow line. If the link has stalled
     // instead, the answer was probably lost, and the repetition needs a new one.
     const requests = this.core.isMoving(member) ? this.unanswered(pending) : pending.waiting

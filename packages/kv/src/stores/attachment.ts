@@ -42,7 +42,7 @@ export async function attach(
   })
   driver.start(
     list.local.name,
-    (member, data) => links.ask(member, MAP_HANDLER, { form: BYTES, data }),
+    (member, data) => links.ask(member, MAP_HANDLER, { form: BYTES, data }).then(Boolean),
     // An application's fake of a member may lack this call.
     (member) => list.internal.messages?.stalledMs?.(member) ?? Number.POSITIVE_INFINITY,
   )
