@@ -1,5 +1,6 @@
 import { kvLimits } from '../limits.ts'
 import { type MessageOf, type Responder, WANTS_COPIED, WANTS_EVIDENCE } from '../wire/message.ts'
+import type { CopyReport } from './copy-sources.ts'
 import type { ReplicaCore } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
@@ -74,6 +75,7 @@ interface Comparison {
   readonly undone: number
   /** The lost sources whose keys the peer had copied. */
   replaces: readonly string[]
+  report: CopyReport | undefined
   taken: number
   isWhole: boolean
 }
@@ -141,7 +143,7 @@ export class Comparisons {
     const wantsHistory = this.wantsHistory || !peer.isCaughtUpWith || peer.reported.size > 0
     // A member that we have yet to copy may go away during this comparison.
     const wantsCopied =
-      core.sources.hasLost || core.peers.all.some((other) => other !== peer && !other.isCopied)
+      core.sources.wantsReports || core.peers.all.some(({ isCopied }) => !isCopied)
     const pending: MessageOf<'compare'> = {
       type: 'compare',
       request: ++this.requests + (wantsCopied ? WANTS_COPIED : 0),
@@ -167,6 +169,7 @@ export class Comparisons {
       oldPushes: this.inbox.oldPushes,
       undone: core.state.ownWrites.undone,
       replaces: [],
+      report: undefined,
       taken: 0,
       isWhole: true,
     }
@@ -211,7 +214,6 @@ export class Comparisons {
     this.silent.delete(peer)
     current.evidence = answer.evidence
     current.replaces = this.core.sources.coveredBy(answer.copied)
-    this.core.sources.reportedUnfinished(peer, answer.unfinished)
     peer.isOlderRelease = answer.evidence === undefined
     if (current.pending.wantsHistory) {
       current.history = new ReplicaHistory()
@@ -222,7 +224,8 @@ export class Comparisons {
     // leaf.
     current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
     const { state, time } = this.core
-    for (const [leaf, sum] of state.entries.differingLeaves(answer.groups)) {
+    const differing = state.entries.differingLeaves(answer.groups)
+    for (const [leaf, sum] of differing) {
       // A sum of 0 means that the peer has no writes in this leaf of the hash tree, so there is
       // nothing to request. That is true for most leaves of a new peer.
       if (sum === 0) this.findAbsent(current, leaf, () => true)
@@ -232,9 +235,16 @@ export class Comparisons {
       const hadOld = ours.some((write) => write.hasValue && state.mayBeDeleted(write, time))
       current.expected.set(leaf, { sum, hadOld })
     }
+    const originId = answer.evidence?.originId
+    const { unfinished = [] } = answer
+    if (answer.request >= WANTS_COPIED) {
+      const filledHere = allLeaves().filter((leaf) => state.entries.leafSum(leaf) !== 0).length
+      const emptyThere = differing.size - current.leaves.length
+      current.report = { originId, unfinished, isSparse: emptyThere > filledHere / 2 }
+    }
     const { history } = current
-    const leaves = new Set(current.leaves)
-    this.core.sources.offered(peer, { originId: answer.evidence?.originId, history, leaves })
+    const leaves = new Map([...differing].filter(([, sum]) => sum !== 0))
+    this.core.sources.offered(peer, { originId, history, leaves }, unfinished)
     if (current.wantsAll) current.leaves = allLeaves()
     this.askOrEnd(current)
   }
@@ -348,7 +358,7 @@ export class Comparisons {
       this.adoptHistory(current)
       if (!current.isWhole) return
       for (const name of current.replaces) this.core.sources.dismiss(name)
-      this.core.sources.caughtUp(current.peer, current.evidence?.originId)
+      this.core.sources.caughtUp(current.peer, current.report)
       return
     }
     const { entries, isFull, room: free } = this.core.state

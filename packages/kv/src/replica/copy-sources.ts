@@ -23,9 +23,9 @@ interface Offer {
   readonly originId: string | undefined
   /** The writes that the peer had received. */
   readonly history: ReplicaHistory | undefined
-  /** The leaves of the hash tree in which the peer has entries that we have not fetched. */
-  readonly leaves: Set<number>
-  /** Whether some of those leaves were empty here, as they are at a new member. */
+  /** The peer's checksums of the leaves in which it has entries that we have not fetched. */
+  readonly leaves: Map<number, number>
+  /** Whether some of those leaves were empty here before the copy, as they are at a new member. */
   readonly hadEmptyLeaves: boolean
   /** For each leaf, one key whose large value the peer has announced but not sent. */
   readonly announced: Map<number, string>
@@ -34,10 +34,22 @@ interface Offer {
 interface LostSource {
   /** Undefined if the member went away before it had answered a comparison. */
   readonly offer: Offer | undefined
-  /** The peers that we have caught up with since the loss, without getting the missing keys. */
-  readonly tried: WeakSet<ReplicaPeer>
-  /** Those of them that filled our leaves, but may have had only a part of the keys themselves. */
-  readonly doubted: WeakSet<ReplicaPeer>
+  /** The member's last checksum. */
+  readonly sum: number
+  /**
+   * The peers that we have caught up with since the loss, and whether each may still replace the
+   * source once it has finished its own copy.
+   */
+  readonly tried: WeakMap<ReplicaPeer, boolean>
+}
+
+/** What a peer said about itself at the start of a comparison. */
+export interface CopyReport {
+  readonly originId: string | undefined
+  /** The members whose keys it has copied only in part. Releases up to 0.10 name none. */
+  readonly unfinished: readonly string[]
+  /** Whether most of our leaves were empty there, as they are at a peer with only new writes. */
+  readonly isSparse: boolean
 }
 
 /**
@@ -52,8 +64,8 @@ export class CopySources {
   private readonly state: ReplicaState
   private readonly offers = new WeakMap<ReplicaPeer, Offer>()
   private readonly lost = new Map<string, LostSource>()
-  /** The members whose keys each peer had copied only in part, according to its last answer. */
-  private readonly unfinishedAt = new WeakMap<ReplicaPeer, readonly string[]>()
+  /** The unfinished copies of the peer that gave us most of our keys. Ours are no more complete. */
+  private inherited: { readonly from?: ReplicaPeer; names: readonly string[] } = { names: [] }
   /** The latest period in which we kept up with each member, including members that have gone. */
   private readonly copiedAt = new Map<string, { first: number; last: number }>()
   private readonly now: () => number
@@ -63,8 +75,9 @@ export class CopySources {
     this.now = now
   }
 
-  get hasLost(): boolean {
-    return this.lost.size > 0
+  /** Whether we need the peers' reports, which only a comparison brings. */
+  get wantsReports(): boolean {
+    return this.lost.size > 0 || this.inherited.names.length > 0
   }
 
   get lostNames(): string[] {
@@ -85,15 +98,18 @@ export class CopySources {
   offered(
     peer: ReplicaPeer,
     { originId, history, leaves }: Pick<Offer, 'originId' | 'history' | 'leaves'>,
+    unfinished: readonly string[] = [],
   ): void {
+    const { entries } = this.state
+    const emptyLeaves = [...leaves.keys()].filter((leaf) => entries.leafSum(leaf) === 0).length
+    if (emptyLeaves > entries.size) this.inherited = { from: peer, names: unfinished }
     if (peer.isCopied) return
     const before = this.offers.get(peer)
     // A member can restart, and lose its keys, before gossip notices that it was gone.
     if (before !== undefined && before.originId !== originId) this.interrupted(peer)
     const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
     const hadEmptyLeaves =
-      before?.hadEmptyLeaves === true ||
-      [...leaves].some((leaf) => this.state.entries.leafSum(leaf) === 0)
+      emptyLeaves > 0 || before?.hadEmptyLeaves === true || this.inherited.names.includes(peer.name)
     const receivedAt = this.now()
     this.offers.set(peer, { originId, history, leaves, hadEmptyLeaves, announced, receivedAt })
   }
@@ -114,40 +130,48 @@ export class CopySources {
     const offer = this.offers.get(peer)
     this.offers.delete(peer)
     if (isCopied || this.lost.has(name) || this.lost.size >= MAX_LOST) return
+    const source = { offer, sum, tried: new WeakMap<ReplicaPeer, boolean>() }
     // A leaving member may have handed us all its entries, although no comparison has finished.
-    const isComplete =
-      offer === undefined ? sum === 0 || sum === this.state.entries.total : this.hasReceived(offer)
-    if (!isComplete) this.lost.set(name, { offer, tried: new WeakSet(), doubted: new WeakSet() })
+    if (!this.hasAll(source)) this.lost.set(name, source)
+  }
+
+  left(peer: ReplicaPeer): void {
+    this.interrupted(peer)
+    // Otherwise new members could pass these names on to each other for ever.
+    if (this.inherited.from === peer) this.inherited = { names: [] }
   }
 
   /**
    * Call this whenever we turn out to have all writes of a peer.
-   * @param originId the id of the peer's process, if a comparison has shown it
+   * @param report undefined if we have not asked for it, or have only seen equal checksums
    */
-  caughtUp(peer: ReplicaPeer, originId?: string): void {
+  caughtUp(peer: ReplicaPeer, report?: CopyReport): void {
     this.offers.delete(peer)
-    if (peer.sum !== 0) this.noteCopied(peer.name)
-    for (const [name, { offer, tried, doubted }] of this.lost) {
-      // New writes fill empty leaves too, and would in time hide the loss. So the leaves count only
-      // once for each peer, right after we have copied that peer.
-      const isFilled = !tried.has(peer) && (offer === undefined || this.hasFilled(offer))
-      // An answer can end in the middle of a leaf, which then only looks filled. An empty peer, or
-      // one whose own copy broke off, is no evidence that the rest has arrived.
-      const mayHaveRest = peer.sum !== 0 && !this.unfinishedAt.get(peer)?.includes(name)
+    const hasKeys = peer.sum !== 0
+    if (hasKeys) this.noteCopied(peer.name)
+    // A peer whose own copy has not begun, or broke off, is no evidence that the rest has arrived.
+    const mayHaveRest = (name: string): boolean =>
+      hasKeys && report !== undefined && !report.isSparse && !report.unfinished.includes(name)
+    this.inherited.names = this.inherited.names.filter((name) => !mayHaveRest(name))
+    for (const [name, source] of this.lost) {
+      const { offer, tried } = source
+      // New writes fill empty leaves too, and would in time hide the loss. So a peer that has once
+      // left some leaves empty gets no second try.
+      const isFilled = tried.get(peer) !== false && (offer === undefined || this.hasFilled(offer))
+      // An answer can end in the middle of a leaf, which then only looks filled.
       const mayBeCut = offer === undefined || (offer.hadEmptyLeaves && offer.leaves.size > 0)
-      if (isFilled) doubted.add(peer)
-      const isRecovered =
-        (isFilled && (mayHaveRest || !mayBeCut)) || (offer !== undefined && this.hasReceived(offer))
-      const isBack = originId !== undefined && originId === offer?.originId
-      if (isRecovered || isBack) this.lost.delete(name)
-      else tried.add(peer)
+      const isBack = offer?.originId !== undefined && offer.originId === report?.originId
+      const isReplaced = isFilled && (mayHaveRest(name) || !mayBeCut)
+      const mayReplace = isFilled && hasKeys
+      if (isReplaced || isBack || this.hasAll(source)) this.dismiss(name)
+      else if (report !== undefined || !mayReplace) tried.set(peer, mayReplace)
     }
   }
 
   /** Lists the members that we have copied, except those that have returned with keys that we lack. */
   copied(peers: Peers): CopiedMember[] {
     // The keys that we lack may have reached those members since we copied them.
-    if (this.hasLost) return []
+    if (this.lost.size > 0) return []
     const age = (at: number): number => Math.max(0, Math.floor(this.now() - at))
     return [...this.copiedAt]
       .filter(([name]) => peers.get(name)?.isCopied !== false)
@@ -167,31 +191,31 @@ export class CopySources {
     })
   }
 
-  /** Lists the members, running or lost, that have offered us writes that have not arrived. */
+  /** Lists the members, running or lost, whose keys we have copied only in part. */
   unfinished(peers: Peers): string[] {
     const isUnmet = (offer?: Offer): boolean => offer !== undefined && !this.hasReceived(offer)
     return [
+      ...this.inherited.names,
       ...this.lostNames.filter((name) => isUnmet(this.lost.get(name)?.offer)),
       ...peers.all.filter((peer) => isUnmet(this.offers.get(peer))).map(({ name }) => name),
     ]
   }
 
-  /**
-   * Records a peer's `unfinished` list. If a source goes away, only that list shows whether the
-   * peer has just a part of its keys.
-   */
-  reportedUnfinished(peer: ReplicaPeer, names: readonly string[] = []): void {
-    for (const name of this.unfinishedAt.get(peer) ?? []) {
-      const source = this.lost.get(name)
-      // The peer has finished that copy, so it is worth another try.
-      if (source?.doubted.has(peer) === true && !names.includes(name)) source.tried.delete(peer)
-    }
-    this.unfinishedAt.set(peer, names)
-  }
-
   /** Stops waiting for the keys of a lost source. Returns whether we were waiting for them. */
   dismiss(name: string): boolean {
+    this.inherited.names = this.inherited.names.filter((each) => each !== name)
     return this.lost.delete(name)
+  }
+
+  /** Whether our own entries show that the source's keys have arrived, in whatever way. */
+  private hasAll({ offer, sum }: LostSource): boolean {
+    const { entries } = this.state
+    if (offer === undefined) return sum === 0 || sum === entries.total
+    if (this.hasReceived(offer)) return true
+    const rest = [...offer.leaves]
+    const hasRest = rest.length > 0 && rest.every(([leaf, each]) => entries.leafSum(leaf) === each)
+    // The last checksum may come from a source that has restarted empty, and copied our part.
+    return (hasRest || sum === entries.total) && this.hasFilled(offer)
   }
 
   private noteCopied(name: string): void {
@@ -224,7 +248,7 @@ export class CopySources {
   private hasFilled({ leaves, announced }: Offer): boolean {
     const { entries } = this.state
     return (
-      [...leaves].every((leaf) => entries.leafSum(leaf) !== 0) &&
+      [...leaves.keys()].every((leaf) => entries.leafSum(leaf) !== 0) &&
       [...announced.values()].every((key) => entries.get(key) !== undefined)
     )
   }

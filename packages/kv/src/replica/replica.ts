@@ -135,7 +135,7 @@ export class Replica {
     const peer = this.peers.get(name)
     if (peer === undefined) return
     this.peers.remove(name)
-    this.sources.interrupted(peer)
+    this.sources.left(peer)
     this.comparisons.abandon(peer)
     this.handovers.get(peer)?.end(false)
   }

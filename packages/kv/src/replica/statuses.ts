@@ -123,7 +123,7 @@ export class Statuses {
       peer.isCaughtUpWith = true
       this.core.sources.caughtUp(peer)
       // Only a comparison tells us whether this peer had copied a source that we have lost.
-      if (this.core.sources.hasLost) this.comparisons.begin(peer)
+      if (this.core.sources.wantsReports) this.comparisons.begin(peer)
       if (status.sum !== 0) state.caughtUpAt = this.core.time
       return
     }

@@ -16,8 +16,7 @@ it('a source that made no offer is replaced only once the peer has finished copy
   const peer = { name: 'peer', sum: 1 }
   sources.interrupted({ name: 'source', isCopied: false, sum: 2 })
   const lostAfter = (unfinished) => {
-    sources.reportedUnfinished(peer, unfinished)
-    sources.caughtUp(peer)
+    sources.caughtUp(peer, { unfinished })
     return sources.lostNames
   }
   expect(lostAfter(['source'])).toEqual(['source'])

@@ -6,11 +6,10 @@ function lose(leafSumAtOffer) {
   let leafSum = leafSumAtOffer
   const sources = new CopySources({ entries: { leafSum: () => leafSum } }, () => 0)
   const [source, peer] = ['source', 'peer'].map((name) => ({ name, sum: 1, isCopied: false }))
-  sources.offered(source, { originId: 's', history: undefined, leaves: new Set([7]) })
+  sources.offered(source, { originId: 's', history: undefined, leaves: new Map([[7, 2]]) })
   leafSum = 1
   sources.interrupted(source)
-  sources.reportedUnfinished(peer, ['source'])
-  sources.caughtUp(peer)
+  sources.caughtUp(peer, { unfinished: ['source'] })
   return { sources, peer }
 }
 
@@ -18,8 +17,7 @@ describe('a source that went away in the middle of a leaf', () => {
   it('is missed by a new member until the peer has finished its own copy', () => {
     const { sources, peer } = lose(0)
     expect(sources.lostNames).toEqual(['source'])
-    sources.reportedUnfinished(peer, [])
-    sources.caughtUp(peer)
+    sources.caughtUp(peer, { unfinished: [] })
     expect(sources.lostNames).toEqual([])
   })
 
