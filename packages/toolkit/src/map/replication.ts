@@ -26,7 +26,9 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
       form: BYTES,
       data,
     }
-    return new Promise((resolve) => requests.requestBytes(member, request, resolve))
+    return new Promise((resolve) => {
+      requests.requestBytes(member, request, ({ outcome }) => resolve(outcome === 'value'))
+    })
   }
   const replica = store.connect(
     self.name,
