@@ -37,12 +37,13 @@ function deleteWithout(world, away, writer, count) {
   expect(writer.replica.state.tombstones).toBe(0)
 }
 
-/** Removes the field `evidence` from the member's answers, as in release 0.6. */
+/** Removes the optional fields from the member's answers, as in release 0.6. */
 function answerAsOlderRelease(node) {
   const send = node.send.bind(node)
   node.send = (member, bytes, token) => {
     const { message } = decodeMessage(bytes)
-    send(member, encodeMessage({ ...message, evidence: undefined }), token)
+    const older = { ...message, evidence: undefined, copied: undefined, unfinished: undefined }
+    send(member, encodeMessage(older), token)
   }
 }
 
