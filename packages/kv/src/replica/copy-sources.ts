@@ -136,7 +136,10 @@ export class CopySources {
   }
 
   left(peer: ReplicaPeer): void {
+    const { name, isCopied, sum = 0 } = peer
     this.interrupted(peer)
+    // The member has handed us all its keys, so a partial copy that we began with is now whole.
+    if (!isCopied && sum !== 0 && !this.lost.has(name)) this.dismiss(name)
     // Otherwise new members could pass these names on to each other for ever.
     if (this.inherited.from === peer) this.inherited = { names: [] }
   }

@@ -82,6 +82,22 @@ describe('A source that goes away before a comparison has finished is not missed
     world.run(5_000)
     expect([one, two].flatMap(lost)).toEqual([])
   })
+
+  it('if it has pushed the rest to a member that had copied a part from another new one', () => {
+    const { world, source, others, copyPart } = scene(spread)
+    const [one, two] = others
+    copyPart(one)
+    source.pausedUntil = world.now + 60_000
+    copyPart(two)
+    two.replica.peers.get(source.name).sum = source.replica.state.entries.total
+    const writes = [...source.replica.state.entries.values()]
+    two.receive(source.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
+    source.crash()
+    for (const node of [one, two]) node.replica.memberDown(node.instant, source.name)
+    for (const key of spread) two.write(key, new Uint8Array(1))
+    world.run(10_000)
+    expect([one, two].flatMap(lost)).toEqual([])
+  })
 })
 
 describe('Members that copied from another new member, and never got the offer of the source,', () => {
