@@ -26,6 +26,8 @@ const isEnvelope = tuple(text, text, list(isMessage), optional(text))
 const PER_ENVELOPE = 200
 /** A page with this many claims can take longer to cross a slow line than its recipient waits. */
 const LONG_PAGE_CLAIMS = 50
+/** A queued offer is repeated after this time, since its link may have broken. */
+const QUEUED_OFFER_MS = 1_000
 
 /**
  * The messages that must not wait behind bulk data: a late renewal costs a lease, a late claim skips
@@ -64,6 +66,8 @@ export class Mailbox {
   private outgoing = new Map<string, Message[]>()
   /** The long pages of claims that are on their way. See `pageId`. */
   private readonly pages = new Set<string>()
+  /** The offers that were queued behind other data within `QUEUED_OFFER_MS`. */
+  private readonly offers = new Set<string>()
   private isFlushing = false
 
   /** @param relays returns the members that can forward messages to a process whose link is down */
@@ -94,8 +98,7 @@ export class Mailbox {
   }
 
   add(to: string, message: Message): void {
-    // The recipient repeats its request every second, and the copies would clog a slow line.
-    if (message.type === 'page' && this.pages.has(pageId(to, message))) return
+    if (this.isUnderWay(to, message)) return
     const messages = this.outgoing.get(to)
     if (messages === undefined) this.outgoing.set(to, [message])
     else messages.push(message)
@@ -128,6 +131,20 @@ export class Mailbox {
         first = end
       }
     }
+  }
+
+  /**
+   * Whether an equal message is still on its way. The vote repeats its offers on every tick and its
+   * pages every second, and the copies would clog a slow line.
+   */
+  private isUnderWay(to: string, message: Message): boolean {
+    if (message.type === 'page') return this.pages.has(pageId(to, message))
+    if (message.type !== 'offer' || !this.node.requests.isBacklogged(nameOf(to))) return false
+    const id = `${message.end} ${to}`
+    if (this.offers.has(id)) return true
+    this.offers.add(id)
+    this.node.clock.after(QUEUED_OFFER_MS, () => this.offers.delete(id))
+    return false
   }
 
   private priorityOf(member: string, message: Message): Priority {
