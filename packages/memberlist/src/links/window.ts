@@ -194,7 +194,7 @@ export class LinkWindow {
     this.confirmedBytes = checkpoint.offset
     const isKeptUp = hasKeptUp(sample)
     if (isKeptUp || sample.bytes > LOSS_BURST_BYTES)
-      this.resize(Math.max(this.bytes, 2 * sample.bytes))
+      this.resize(Math.max(this.bytes, 2 * this.provenBytes(now)))
     // If there was too little data to fill the window, the line was not the limit.
     const isDrained = this.checkpoints.length === 0 && !isWaiting
     if (isDrained || (isKeptUp && hasKeptUp(this.former))) this.saturation = undefined
@@ -214,13 +214,29 @@ export class LinkWindow {
     if (!hasKeptUp(sample) && (this.saturation !== undefined || !hasKeptUp(former))) {
       this.saturation ??= { since: now, offset: this.confirmedBytes }
       this.grewAt = undefined
-      const best = Math.max(sample.bytes, former.bytes)
-      const rate = (sample.bytes + former.bytes) / (now - former.since)
-      this.resize(2 * (best > LOSS_BURST_BYTES ? best : rate * (this.roundTripMs + SAMPLE_MS)))
+      this.resize(2 * this.carriedBytes(now))
     }
     this.wasSlow ||= this.isSlow
     this.former = sample
     this.sample = { since: now, awaitedBytes: this.lastOffset - this.confirmedBytes, bytes: 0 }
+  }
+
+  /** What the line carries during one sample, judging by the last two and the pause between them. */
+  private carriedBytes(now: number): number {
+    const { sample, former } = this
+    const best = Math.max(sample.bytes, former.bytes)
+    const rate = (sample.bytes + former.bytes) / (now - former.since)
+    return best > LOSS_BURST_BYTES ? best : rate * (this.roundTripMs + SAMPLE_MS)
+  }
+
+  /**
+   * The bytes of this sample that justify a wider window. A thin line bunches confirmations after a
+   * pause, so the pause counts too. A process that was blocked confirms them all at once.
+   */
+  private provenBytes(now: number): number {
+    const { bytes, since } = this.sample
+    const isBunched = this.wasSlow && !hasKeptUp(this.former) && now - since > BURST_MS
+    return isBunched ? Math.min(bytes, this.carriedBytes(now)) : bytes
   }
 
   private resize(bytes: number): void {
