@@ -45,7 +45,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   onSourceLost: ((member: string) => void) | undefined
   /** The links' measure of progress, which `start` sets. See `ReplicaEffects.stalledMs`. */
   stalledMs = (_member: string): number => Number.POSITIVE_INFINITY
-  private readonly undelivered = new Undelivered()
+  readonly undelivered = new Undelivered()
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
   private readonly timers = new Set<CancelTimer>()
@@ -146,6 +146,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
 
   send(member: string, bytes: Uint8Array, token?: SendToken): void {
     if (token === undefined && !this.undelivered.add(member, bytes)) return
+    this.undelivered.sentData(member, bytes)
     void this.deliver(member, bytes, token)
   }
 

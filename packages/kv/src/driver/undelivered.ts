@@ -2,6 +2,8 @@ import { Buffer } from 'node:buffer'
 
 /** A smaller message fits into one packet, so repeating it costs little. */
 const MIN_TRACKED_BYTES = 1_024
+/** Repeating a message also costs little beside data of this many times its size. */
+const DATA_FACTOR = 8
 
 /**
  * Remembers the long messages that are still on their way. A replica repeats requests and
@@ -20,6 +22,16 @@ export class Undelivered {
     }
     this.byMember.set(member, messages.add(message))
     return true
+  }
+
+  /**
+   * Allows one more copy of the messages that this data follows. Only an announcement that travels
+   * behind the writes can get them confirmed.
+   */
+  sentData(member: string, data: Uint8Array): void {
+    for (const message of this.byMember.get(member) ?? []) {
+      if (DATA_FACTOR * message.length <= data.length) this.delete(member, message)
+    }
   }
 
   delete(member: string, message: Uint8Array): void {

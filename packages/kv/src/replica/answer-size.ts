@@ -24,6 +24,11 @@ export class AnswerSize {
     this.isFilled = false
   }
 
+  /** Whether the latest answer began so long ago that a fast line would have delivered it. */
+  isSlow(now: number): boolean {
+    return now - this.startedAt > 2 * TARGET_MS
+  }
+
   /** Whether an answer with so many writes has room for another, which would make it `bytes` long. */
   admits(writes: number, bytes: number): boolean {
     if (writes === 0 || (bytes <= this.bytes && writes < MAX_WRITES)) return true

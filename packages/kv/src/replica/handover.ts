@@ -144,11 +144,12 @@ export function isNeeded({ state, time }: ReplicaCore, { key }: Write): boolean 
 }
 
 /**
- * Asks a member to confirm these writes, or to fetch them. Writes that are under way are left out,
- * because their announcements would compete with them for a slow line.
+ * Asks a member to confirm these writes, or to fetch them. The writes of a slow answer are left out,
+ * because their announcements would compete with them for the line.
  */
 export function announce(core: ReplicaCore, member: string, given: readonly Write[]): void {
-  const underWay = new Set(core.writesUnderWay(member))
+  const isSlow = core.peers.get(member)?.answerSize.isSlow(core.at.now) === true
+  const underWay = new Set(isSlow ? core.writesUnderWay(member) : [])
   const writes = given.filter((write) => !underWay.has(write)).map((write) => write.withoutValue())
   if (writes.length > 0) core.send(member, { type: 'push', toConfirm: [...writes.keys()], writes })
 }

@@ -121,7 +121,10 @@ export class EmbeddedStore {
     sendOneWay: SendOneWay,
     stalledMs?: (member: string) => number,
   ): Pick<ReplicaDriver, 'present' | 'absent' | 'heard'> {
-    this.sendOneWay = sendOneWay
+    this.sendOneWay = (member, bytes) => {
+      this.driver.undelivered.sentData(member, bytes)
+      sendOneWay(member, bytes)
+    }
     this.driver.start(name, send, stalledMs)
     return this.driver
   }
