@@ -25,7 +25,7 @@ export class Undelivered {
   }
 
   /**
-   * Allows one more copy of the messages that this data follows. Only an announcement that travels
+   * Lets pending messages be sent again after much larger data. Only an announcement that travels
    * behind the writes can get them confirmed.
    */
   sentData(member: string, data: Uint8Array): void {

@@ -137,9 +137,12 @@ export class CopySources {
 
   left(peer: ReplicaPeer): void {
     const { name, isCopied, sum = 0 } = peer
+    // An inherited partial copy is whole once we have all keys of its source. A source that has
+    // restarted empty proves nothing, since it holds at most the same part.
+    const hadMore = !isCopied && sum !== 0 && sum !== this.inherited.from?.sum
+    const offer = this.offers.get(peer)
+    if (hadMore && !this.lost.has(name) && this.hasAll({ offer, sum })) this.dismiss(name)
     this.interrupted(peer)
-    // The member has handed us all its keys, so a partial copy that we began with is now whole.
-    if (!isCopied && sum !== 0 && !this.lost.has(name)) this.dismiss(name)
     // Otherwise new members could pass these names on to each other for ever.
     if (this.inherited.from === peer) this.inherited = { names: [] }
   }
@@ -211,7 +214,7 @@ export class CopySources {
   }
 
   /** Whether our own entries show that the source's keys have arrived, in whatever way. */
-  private hasAll({ offer, sum }: LostSource): boolean {
+  private hasAll({ offer, sum }: Omit<LostSource, 'tried'>): boolean {
     const { entries } = this.state
     if (offer === undefined) return sum === 0 || sum === entries.total
     if (this.hasReceived(offer)) return true

@@ -174,7 +174,7 @@ export class ReplicaResponder {
       const write = this.core.state.entries.get(key)
       if (write === undefined) continue
       bytes += WRITE_HEADER_BYTES + key.length + write.valueBytes
-      // A small value is usually on its way in a push too, so a longer answer would repeat more.
+      // Pushes usually carry the small values too, so a longer answer would send more of them twice.
       if (bytes > kvLimits.messageBytes && withoutLargeValue(write) === write) break
       if (!limit.admits(writes.length, bytes)) break
       writes.push(write)

@@ -61,6 +61,20 @@ describe('A member whose source crashed in the middle of a leaf keeps waiting', 
   })
 })
 
+it('a copy of a partial copy stays unfinished if the emptied source leaves with the same part', () => {
+  const { world, source, others, copyPart } = scene()
+  copyPart(others[0])
+  source.crash()
+  world.run(2_000)
+  others[1].restart()
+  world.run(2_000)
+  const { replica, instant } = others[1]
+  replica.memberUp(instant, source.name)
+  replica.peers.get(source.name).sum = replica.state.entries.total
+  replica.memberDown(instant, source.name)
+  expect(replica.sources.unfinished(replica.peers)).toEqual([source.name])
+})
+
 describe('A source that goes away before a comparison has finished is not missed', () => {
   it('if all its large values have arrived', () => {
     const { world, source, others } = scene(spread, 100_000)
