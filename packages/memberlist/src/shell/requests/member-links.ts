@@ -119,7 +119,7 @@ export class MemberLinks implements AsyncDisposable {
 
   /**
    * Sends a request to a member, which may be this one, and resolves with the reply. A string is
-   * sent as UTF-8. The request is never repeated, so the handler runs at most once.
+   * sent as UTF-8. The handler runs at most once.
    * @example
    * ```ts
    * const reply = await links.request('api-2', 'greet', 'hello', { timeoutMs: 2_000 })
