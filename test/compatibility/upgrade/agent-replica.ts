@@ -3,7 +3,7 @@ import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Agent, hearsayOf, run, untilNone } from '../../support/index.ts'
 import { type Event, nameOf } from './history.ts'
-import { env, Replica } from './replica.ts'
+import { envOf, Replica } from './replica.ts'
 
 /** An agent, and a client that uses it while it is ready. */
 export class AgentReplica extends Replica {
@@ -17,7 +17,7 @@ export class AgentReplica extends Replica {
       ...['--name', nameOf(id), ...join.flatMap((address) => ['--join', address])],
       ...(data === undefined ? [] : ['--data-dir', `${data}/${nameOf(id)}`]),
     ]
-    this.process = new Agent(flags, { name: id, hearsay: hearsayOf(checkout), env })
+    this.process = new Agent(flags, { name: id, hearsay: hearsayOf(checkout), env: envOf(history) })
   }
 
   async start() {

@@ -1,6 +1,6 @@
 import { Program } from '../../support/index.ts'
 import { type Event, only, type Report } from './history.ts'
-import { env, Replica } from './replica.ts'
+import { envOf, Replica } from './replica.ts'
 
 export interface ApplicationOptions {
   /** The release 0.1 has no locks. */
@@ -25,7 +25,7 @@ export class ApplicationReplica extends Replica {
     this.options = options
     const args = [JSON.stringify({ checkout, name: id, join, ...options })]
     const file = new URL('application.mjs', import.meta.url)
-    this.process = new Program(file, { name: id, args, env })
+    this.process = new Program(file, { name: id, args, env: envOf(history) })
     this.process.onEvent((report) => this.record(report as Report))
   }
 

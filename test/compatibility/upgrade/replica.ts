@@ -2,7 +2,16 @@ import { randomBytes } from 'node:crypto'
 import type { Process } from '../../support/index.ts'
 import type { Event, Report } from './history.ts'
 
-export const env = { HEARSAY_KEY: randomBytes(32).toString('base64') }
+const keys = new WeakMap<Event[], string>()
+
+/**
+ * Gives each deploy its own key. Deploys run side by side, so a process can get the port of another
+ * deploy's former member, and two clusters with one key would then merge.
+ */
+export function envOf(history: Event[]) {
+  if (!keys.has(history)) keys.set(history, randomBytes(32).toString('base64'))
+  return { HEARSAY_KEY: keys.get(history) }
+}
 
 /** One process of a deploy, under work from `start` until `stop`. */
 export abstract class Replica {
