@@ -56,11 +56,30 @@ export class Workload {
       // Clients could outrun the replication, and each agent would then store only its own keys.
       await untilEachHas(this.backends, end === 'expired' ? 0 : this.slots.length)
     }
+    if (this.isKeyKept) await this.untilReplicated()
   }
 
   /** Writes a last round of keys that stay. */
   finish(): Promise<void> {
     return this.round('')
+  }
+
+  private get isKeyKept(): boolean {
+    return this.shape.end === 'overwritten' || this.shape.end === 'never there'
+  }
+
+  /**
+   * Waits until each agent has the latest values. The number of keys does not show that, and values
+   * that are still in transit would count as growth of the heap.
+   */
+  private async untilReplicated(): Promise<void> {
+    for (const [key, { value }] of [...this.expected].slice(-CLIENTS)) {
+      for (const backend of this.backends) {
+        const has = async (): Promise<boolean> =>
+          (await backend.send({ path: `/v1/kv/${key}` })).body === value
+        await until(`the latest value of ${key} on each agent`, has)
+      }
+    }
   }
 
   private async round(query: string): Promise<void> {
@@ -77,8 +96,7 @@ export class Workload {
     const number = this.writes++
     const old = this.slots[slot]
     const name = this.nameOf(number, slot)
-    const isKeyKept = end === 'overwritten' || end === 'never there'
-    const key = isKeyKept ? (old ?? name) : name
+    const key = this.isKeyKept ? (old ?? name) : name
     if (old !== undefined) this.expected.delete(old)
     if (end === 'deleted' && old !== undefined) {
       await send(backend, { method: 'DELETE', path: `/v1/kv/${old}` }, 200)
