@@ -51,7 +51,20 @@ export function measuredHearsay(checkout: string): string[] {
   return [process.execPath, '--expose-gc', '--import', probe, join(copy, 'bin/hearsay.js')]
 }
 
-export async function read({ child }: Agent): Promise<Reading> {
+/**
+ * Reports the smallest of three heap sizes. Writes that are still on their way to the disk or the
+ * peer add megabytes to one reading, while a leak shows in all of them.
+ */
+export async function read(agent: Agent): Promise<Reading> {
+  const readings = [await readOnce(agent), await readOnce(agent), await readOnce(agent)]
+  return {
+    ...readings[0],
+    heapBytes: Math.min(...readings.map(({ heapBytes }) => heapBytes)),
+    cpuAfterMicroseconds: readings[2].cpuAfterMicroseconds,
+  }
+}
+
+async function readOnce({ child }: Agent): Promise<Reading> {
   child.send('read')
   const [reading] = (await once(child, 'message')) as [Omit<Reading, 'descriptors'>]
   return { ...reading, descriptors: readdirSync(`/proc/${String(child.pid)}/fd`).length }
