@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { IS_ALL } from '../../support/variants.ts'
 import { type Database, engines, JOB_RUN, startHolder } from './databases.ts'
-import { buildReader } from './release.ts'
+import { buildReader, releasesSince } from './release.ts'
 import { CLAIMS } from './stored.ts'
 
-const releases = ['0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10']
+const releases = releasesSince('0.4')
 // MariaDB has the format of MySQL.
 const chosen = engines.filter(({ engine }) => IS_ALL || engine !== 'MariaDB')
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createNetwork, eventually, root, startMember } from '../../support/index.ts'
 import { slowIt, variants } from '../../support/variants.ts'
-import { buildRelease, RELEASES } from './release.ts'
+import { buildRelease, RELEASES, releasesSince } from './release.ts'
 
 /** Gives the process functions that count each key once, in a limiter and in Nest's throttler. */
 async function prepare(cluster, checkout) {
@@ -46,7 +46,7 @@ function countInTime(member, call: 'take' | 'hit', keys: { round: number; count:
   })
 }
 
-it.each(variants('0.10', '0.9', '0.8', '0.7', '0.6', '0.5', '0.3'))(
+it.each(variants(...releasesSince('0.5'), '0.3'))(
   'a rate limiter keeps its counts and blocked keys through a rolling upgrade from %s, and through the rollback',
   async (release) => {
     const [network, old] = await Promise.all([createNetwork(), buildRelease(RELEASES[release])])
@@ -93,7 +93,7 @@ function prepareFlexible(cluster, checkout) {
   }
 }
 
-it.each(variants('0.10', '0.9', '0.8', '0.7', '0.6', '0.5'))(
+it.each(variants(...releasesSince('0.5')))(
   'a rate limiter can reset and block keys in a cluster where one process runs %s',
   async (release) => {
     const [network, checkout] = await Promise.all([

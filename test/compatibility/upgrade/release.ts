@@ -15,9 +15,18 @@ export const RELEASES: Readonly<Record<string, string>> = {
   '0.8': '27149a2',
   '0.9': 'ecd77583',
   '0.10': '4af7550c',
+  '0.11': 'b9683f9c',
 }
 
-export const LAST_RELEASE = '0.10'
+const newestFirst = Object.keys(RELEASES).reverse()
+
+export const LAST_RELEASE = newestFirst[0]
+
+/** The given release and all later ones. The newest comes first, since CI runs only the first variant. */
+export function releasesSince(oldest: string): [string, ...string[]] {
+  if (!(oldest in RELEASES)) throw new Error(`${oldest} is not a release.`)
+  return [LAST_RELEASE, ...newestFirst.slice(1, newestFirst.indexOf(oldest) + 1)]
+}
 
 /** A build that reads what a release has stored. CI builds only the last release, which reads all. */
 export function buildReader(release: string): Promise<string> {

@@ -2,7 +2,7 @@ import { io } from 'socket.io-client'
 import { expect, it } from 'vitest'
 import { defer, root, startMember } from '../../support/index.ts'
 import { variants } from '../../support/variants.ts'
-import { buildRelease, RELEASES } from './release.ts'
+import { buildRelease, LAST_RELEASE, RELEASES } from './release.ts'
 
 /** Starts a server whose clients join one room, and returns its port. */
 async function serve(cluster, checkout, room) {
@@ -16,7 +16,7 @@ async function serve(cluster, checkout, room) {
   return server.httpServer.address().port
 }
 
-it.each(variants('0.10', '0.1'))(
+it.each(variants(LAST_RELEASE, '0.1'))(
   'the Socket.IO adapter lists all rooms in a cluster where one server runs %s',
   async (release) => {
     const checkouts = [root, root, await buildRelease(RELEASES[release])]

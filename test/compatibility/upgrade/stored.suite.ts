@@ -12,10 +12,10 @@ import {
   startPostgres,
   temporaryFolder,
 } from '../../support/index.ts'
-import { buildReader } from './release.ts'
+import { buildReader, releasesSince } from './release.ts'
 import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from './stored.ts'
 
-const releases = ['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10']
+const releases = releasesSince('0.2')
 
 let kubernetes: Awaited<ReturnType<typeof startKubernetes>>
 beforeAll(async () => {
