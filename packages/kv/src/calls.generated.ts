@@ -9,7 +9,7 @@ export const calls = /* @__PURE__ */ new Calls({
   'KvStore.off': { name: '"change"|"dropped"|"full"|"spread"|"warning"|"writable"', listener: 'function' },
   'KvStore.on': { name: '"change"|"dropped"|"full"|"spread"|"warning"|"writable"', listener: 'function' },
   'KvStore.put': { key: 'string', value: 'Uint8Array|string', options: { is: 'object|undefined', fields: { ttlMs: 'number', expiresAt: 'number', ifVersion: 'string', ifAbsent: 'boolean', acks: 'number', timeoutMs: 'number', trace: 'boolean', signal: 'AbortSignal' } } },
-  'KvStore.ready': { options: { is: 'object|undefined', fields: { timeoutMs: 'number', signal: 'AbortSignal' } } },
+  'KvStore.ready': { options: { is: 'object|undefined', fields: { searchMs: 'number', timeoutMs: 'number', signal: 'AbortSignal' } } },
   'KvStore.spread': { version: 'string' },
   'KvStore.stats': {},
   'KvStore.watch': { options: { is: 'object|undefined', fields: { key: 'string', prefix: 'string', since: 'string', signal: 'AbortSignal' } } },

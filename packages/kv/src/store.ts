@@ -99,6 +99,13 @@ export interface ListOptions {
 
 /** The options of `ready`. */
 export interface ReadyOptions {
+  /**
+   * How long to wait for members that this one does not know yet, in milliseconds. With 0, the call
+   * still waits for the keys of every member that it knows, which suits tests. In production, a short
+   * search can end before the cluster has found a restarted seed. Default: 6,000, or six probe
+   * intervals if those are longer.
+   */
+  readonly searchMs?: number | undefined
   /** How long to wait before the call rejects, in milliseconds. Default: 60,000. */
   readonly timeoutMs?: number | undefined
   /** Rejects the call when it fires. Default: none. */
@@ -446,7 +453,8 @@ export interface KvStore extends KeyValueStore, AsyncDisposable {
    * It resolves with `copied` once it has copied the keys of every member that it knows. If there
    * is no other member, or no key is 6 s old yet, it first waits up to 6 s, because a running
    * cluster needs a few seconds to find a restarted seed. That wait lasts six probe intervals if
-   * those are longer. It then resolves with `alone` if there is still no other member.
+   * those are longer, and the option `searchMs` changes it. The call then resolves with `alone` if
+   * there is still no other member.
    *
    * `alone` does not prove that no cluster exists: the network may be down, or the key wrong.
    * @example
@@ -459,7 +467,7 @@ export interface KvStore extends KeyValueStore, AsyncDisposable {
    * - `ERR_KV_FULL` if the keys do not fit into `maxBytes`
    * - `ERR_KV_ABORTED` if the signal fires
    * - `ERR_KV_CLOSED` if the store is closed, or its member leaves or shuts down
-   * - `ERR_KV_OPTION` if the store is not attached, or `timeoutMs` is invalid
+   * - `ERR_KV_OPTION` if the store is not attached, or `searchMs` or `timeoutMs` is invalid
    */
   ready(options?: ReadyOptions): Promise<ReadyResult>
 

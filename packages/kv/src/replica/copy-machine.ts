@@ -41,26 +41,37 @@ export class CopyMachine {
   /** The time spent waiting for other members to appear. Time spent copying does not count. */
   private searchedMs = 0
   private updatedAt: number | undefined
-  /** Once we have had a running cluster's keys, a member that goes away does not take that back. */
-  private hasCopiedCluster = false
+  /**
+   * The greatest age of an entry that has ended a search. Once we have had a running cluster's keys,
+   * a member that goes away does not take that back.
+   */
+  private copiedAgeMs = Number.NEGATIVE_INFINITY
 
   constructor(searchMs: number) {
     this.searchMs = searchMs
   }
 
-  /** Returns the current phase. Call it at least twice a second while you wait. */
-  update(now: number, progress: CopyProgress, isJoining: boolean): CopyPhase {
+  /**
+   * Returns the current phase. Call it at least twice a second while you wait.
+   * @param searchMs this caller's own search time, which does not shorten that of other callers
+   */
+  update(
+    now: number,
+    progress: CopyProgress,
+    isJoining: boolean,
+    searchMs = this.searchMs,
+  ): CopyPhase {
     const { peers, awaited, lost, oldestEntryAgeMs } = progress
     const gapMs = Math.min(now - (this.updatedAt ?? now), LONGEST_GAP_MS)
     this.updatedAt = now
     if (awaited.length > 0) return 'copying'
-    if (lost.length > 0 && !this.hasCopiedCluster) return 'interrupted'
-    if (peers > 0 && oldestEntryAgeMs >= this.searchMs) {
-      this.hasCopiedCluster = true
+    if (lost.length > 0 && this.copiedAgeMs < searchMs) return 'interrupted'
+    if (peers > 0 && oldestEntryAgeMs >= searchMs) {
+      this.copiedAgeMs = Math.max(this.copiedAgeMs, oldestEntryAgeMs)
       return 'copied'
     }
     this.searchedMs += gapMs
-    if (this.searchedMs < this.searchMs) return 'searching'
+    if (this.searchedMs < searchMs) return 'searching'
     if (isJoining) return 'joining'
     return peers > 0 ? 'copied' : 'alone'
   }

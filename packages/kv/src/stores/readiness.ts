@@ -47,14 +47,17 @@ export class Readiness {
     this.store = store
   }
 
-  async wait({ timeoutMs = DEFAULT_TIMEOUT_MS, signal }: ReadyOptions): Promise<ReadyResult> {
+  async wait(options: ReadyOptions): Promise<ReadyResult> {
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, searchMs, signal } = options
     checkRange('timeoutMs', timeoutMs, 0, Number.MAX_SAFE_INTEGER)
+    if (searchMs !== undefined) checkRange('searchMs', searchMs, 0, Number.MAX_SAFE_INTEGER)
     const deadline = performance.now() + timeoutMs
     this.machine ??= new CopyMachine(searchMsOf(this.list))
     for (;;) {
       this.checkRunning(signal)
       const progress = this.store.progress()
-      const phase = this.machine.update(performance.now(), progress, this.list.internal.isJoining)
+      const { isJoining } = this.list.internal
+      const phase = this.machine.update(performance.now(), progress, isJoining, searchMs)
       if (phase === 'copied' || phase === 'alone') return phase
       const awaited = phase === 'interrupted' ? progress.lost : progress.awaited
       if (awaited.length > 0 && this.store.isFull()) throw fullError(awaited)

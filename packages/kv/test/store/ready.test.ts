@@ -95,6 +95,34 @@ describe.each(stores)('ready() of the %s store', (_, open) => {
     expect(seen.outcome).toBe(code)
   })
 
+  it.each([0, 1_000, 8_000])('searches for as long as searchMs says: %i', async (searchMs) => {
+    const { cluster, start } = virtualHosts()
+    const { store } = await start(1, open())
+    expect((await readiness(cluster, store, { searchMs })).ms).toBe(searchMs)
+  })
+
+  it('waits for the keys of a known member even if searchMs is 0', async () => {
+    const { cluster, start } = virtualHosts()
+    const [first, second] = [await start(1, open()), await start(2, open())]
+    await cluster.finish(fill(first.store, 20, 50_000))
+    await second.join(1)
+    const { keys, ms } = await readiness(cluster, second.store, { searchMs: 0 })
+    expect(keys).toBe(20)
+    expect(ms).toBeLessThan(3_000)
+  })
+
+  it('searches for the default time after an earlier call has skipped the search', async () => {
+    const { cluster, start } = virtualHosts()
+    const { store } = await start(1, open())
+    await store.ready({ searchMs: 0 })
+    expect((await readiness(cluster, store)).ms).toBe(6_000)
+  })
+
+  it.each([-1, Number.NaN, Infinity, '0'])('rejects %o as searchMs', async (searchMs) => {
+    const { store } = await virtualHosts().start(1, open())
+    await expect(store.ready({ searchMs })).rejects.toMatchObject({ code: 'ERR_KV_OPTION' })
+  })
+
   it('rejects if the store is not attached', async () => {
     await using store = await open()
     await expect(store.ready()).rejects.toMatchObject({ code: 'ERR_KV_OPTION' })
