@@ -67,16 +67,20 @@ function mentionsAt(current, version) {
     .filter(([path, text]) => text !== read(path))
 }
 
-/** What waited under "Unreleased" is what this release brings. */
+/**
+ * What waited under "Unreleased" is what this release brings. A prerelease leaves the notes there,
+ * since the release that follows it brings the same changes.
+ */
 function changelogAt(version) {
   const news = read('CHANGELOG.md')
     .split(/^## /m)
     .find((part) => part.startsWith('Unreleased'))
   if (!news?.replace('Unreleased', '').trim())
     fail('CHANGELOG.md has nothing under "## Unreleased". Write what changes for users.')
+  if (version.includes('-')) return []
   const today = new Date().toISOString().slice(0, 10)
   const heading = `## Unreleased\n\n## ${version} - ${today}\n`
-  return ['CHANGELOG.md', read('CHANGELOG.md').replace('## Unreleased\n', heading)]
+  return [['CHANGELOG.md', read('CHANGELOG.md').replace('## Unreleased\n', heading)]]
 }
 
 /** Provenance names the repository, so a release is made from that one. */
@@ -109,7 +113,7 @@ const current = JSON.parse(read('packages/toolkit/package.json')).version
 const version = nextVersion(lastRelease(), positionals[0])
 const tag = `v${version}`
 checkRepository(tag)
-const changes = [...manifestsAt(version), ...mentionsAt(current, version), changelogAt(version)]
+const changes = [...manifestsAt(version), ...mentionsAt(current, version), ...changelogAt(version)]
 if (!isDryRun) runScript('--import', './scripts/typescript.mjs', 'scripts/check.mjs', '--all')
 console.log(`${tag} changes ${changes.map(([path]) => path).join(', ')}`)
 if (!isDryRun) {

@@ -56,6 +56,18 @@ describe('npm run release', () => {
     expect(JSON.parse(read('package-lock.json')).packages['packages/kv'].version).toBe('7.10.0')
   })
 
+  it('promotes a release candidate, with its notes', () => {
+    const { git, read, release } = createRepository('- A fix.')
+    for (const version of ['7.10.0-rc.1', 'minor']) {
+      const { status, stderr } = release(version)
+      expect(status, stderr).toBe(0)
+    }
+    expect(git('describe')).toBe('v7.10.0')
+    expect(read('CHANGELOG.md')).toMatch(/## Unreleased\n\n## 7\.10\.0 - .+\n\n- A fix/)
+    expect(read('README.md')).toContain('hearsay-memberlist-7.10.0.tgz')
+    expect(read('packages/agent/src/version.ts')).toContain("'7.10.0'")
+  })
+
   it('changes nothing in a dry run', () => {
     const { git, release } = createRepository('- A fix.')
     expect(release('minor', '--dry-run').stdout).toContain('v7.10.0 could be released')
