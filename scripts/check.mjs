@@ -1,5 +1,6 @@
 // What CI runs. The last line adds all up: N passed, N failed[, N skipped]
-//   npm run check -- [--all] [--list] [GROUP or NAME ...]
+//   npm run check -- [--all] [--nightly] [--list] [GROUP or NAME ...]
+// Seeds and npm packages are fixed. Only --nightly draws new seeds and takes the newest packages.
 // Most checks use the built packages, so name `build` too after a change. Nothing is tried twice.
 import { parseArgs } from 'node:util'
 import { Runner, summarize } from './check/runner.ts'
@@ -8,7 +9,12 @@ import { table } from './check/table.mjs'
 import { lockVersions } from './check/versions.ts'
 
 const { values, positionals: names } = parseArgs({
-  options: { all: { type: 'boolean' }, list: { type: 'boolean' }, run: { type: 'string' } },
+  options: {
+    all: { type: 'boolean' },
+    nightly: { type: 'boolean' },
+    list: { type: 'boolean' },
+    run: { type: 'string' },
+  },
   allowPositionals: true,
 })
 const checks = Object.values(table).flat()
@@ -46,6 +52,8 @@ async function runChosen() {
   const hasSlow = chosen(checks.filter(({ isSlow }) => isSlow)).length > 0
   if (hasSlow) process.env.CHECK_TIMEOUT_MINUTES ??= '120'
   if (hasSlow || values.all) process.env.CHECK_ALL = '1'
+  // This overwrites an inherited value, so that a release never draws new seeds.
+  process.env.CHECK_NIGHTLY = values.nightly ? '1' : ''
   lockVersions()
   const plan = Object.entries(table).map(([list, some]) => [list, chosen(some)])
   await schedule(Object.fromEntries(plan), (name, niceness) => runner.run(name, niceness))

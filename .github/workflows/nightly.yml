@@ -9,7 +9,7 @@ jobs:
   all:
     uses: ./.github/workflows/check.yml
     with:
-      flags: --all
+      flags: --all --nightly
       minutes: 330
   # Every pair of faults in the lease protocol. The unit tests try each fault alone.
   leases:
@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
       - run: npm run setup
       - run: npm run leases -- --depth 2
@@ -31,5 +31,5 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 24
       - run: npm audit --omit=dev

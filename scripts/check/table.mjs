@@ -11,6 +11,7 @@ import { runExamples } from './examples.mjs'
 import { migration } from './go.mjs'
 import { next } from './next.mjs'
 import { NODE_RELEASES } from './node-release.mjs'
+import { firstSeed } from './seeds.ts'
 import { evidence, simulatorOutputs } from './simulator.mjs'
 import { swarm } from './swarm.mjs'
 import {
@@ -66,10 +67,8 @@ const deployments = (...flags) =>
   typeScriptTool('test/guarantees/virtual-deployments/main.ts', ...flags)
 const storeFaults = (...flags) => typeScriptTool('test/guarantees/store-faults/main.ts', ...flags)
 const fixedSeeds = `--seeds=${IS_ALL ? 60 : 20}`
-/** Each night gets seeds that no earlier night had. A failure prints how to replay its seed. */
-const firstSeedOfToday = (perDay = 1_000) => perDay * Math.floor(Date.now() / 86_400_000) + 1
 const onSlowLines = (...flags) =>
-  deployments('--slow-lines', '--seeds=100', `--from=${firstSeedOfToday()}`, ...flags)
+  deployments('--slow-lines', '--seeds=100', `--from=${firstSeed()}`, ...flags)
 
 /** It has the machine to itself, as it has for a contributor. */
 const first = [check('sources', 'unit', unitTests)]
@@ -135,23 +134,23 @@ const untimed = [
   check('guarantees', 'store-lines', () => storeFaults('--seeds=12', '--slow-lines')),
   check('manual', 'simulator-outputs', simulatorOutputs),
   check('sources', 'swarm', () => swarm(1, 10)),
-  slow('guarantees', 'deployments-slow', () => deployments(`--from=${firstSeedOfToday()}`)),
+  slow('guarantees', 'deployments-slow', () => deployments(`--from=${firstSeed()}`)),
   slow('guarantees', 'deployments-coordinator-slow', () =>
-    deployments(`--from=${firstSeedOfToday()}`, '--coordinator'),
+    deployments(`--from=${firstSeed()}`, '--coordinator'),
   ),
   slow('guarantees', 'deployments-lines', () => onSlowLines()),
   slow('guarantees', 'deployments-coordinator-lines', () => onSlowLines('--coordinator')),
   slow('guarantees', 'store-faults-slow', () =>
-    storeFaults('--seeds=10000', `--from=${firstSeedOfToday(10_000)}`),
+    storeFaults('--seeds=10000', `--from=${firstSeed(10_000)}`),
   ),
   slow('guarantees', 'store-lines-slow', () =>
-    storeFaults('--seeds=300', `--from=${firstSeedOfToday()}`, '--slow-lines'),
+    storeFaults('--seeds=300', `--from=${firstSeed()}`, '--slow-lines'),
   ),
   slow('sources', 'swarm-slow', () => swarm(11, 990)),
   slow('manual', 'evidence', evidence),
   // Last, since they get through more rounds once the machine is calm.
   check('sources', 'fuzz', () => fuzz('--seconds=10', '--seed=1')),
-  slow('sources', 'fuzz-slow', () => fuzz('--seconds=300')),
+  slow('sources', 'fuzz-slow', () => fuzz('--seconds=300', `--seed=${firstSeed()}`)),
 ]
 
 /** Last, beside untimed checks only: a busy machine fails browsers and causes false alarms. */

@@ -4,9 +4,9 @@
 /** Move it forward when a nightly run, which takes the newest versions, has passed. */
 const PUBLISHED_BEFORE = '2026-12-31T00:00:00Z'
 
-/** Makes every npm that this process starts ignore later versions, except under `--all`. */
+/** Makes every npm that this process starts ignore later versions, except under `--nightly`. */
 export function lockVersions(): void {
-  if (process.env.CHECK_ALL !== '1') process.env.npm_config_before ??= PUBLISHED_BEFORE
+  if (process.env.CHECK_NIGHTLY !== '1') process.env.npm_config_before ??= PUBLISHED_BEFORE
 }
 
 /** pnpm takes an age in minutes where npm takes a date. */

@@ -5,7 +5,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { IDLE, schedule } from '../../scripts/check/schedule.ts'
+import { firstSeed } from '../../scripts/check/seeds.ts'
 import { table } from '../../scripts/check/table.mjs'
+import { lockVersions } from '../../scripts/check/versions.ts'
 import { needs } from './platform.ts'
 import { ON_SOURCES } from './process.ts'
 
@@ -29,6 +31,29 @@ describe('a check that cannot run', { timeout: 120_000 }, () => {
     const { status, stdout } = checkWithoutGo('')
     expect(stdout).toMatch(/SKIPPED migration-table: .*needs Go\n0 passed, 0 failed, 1 skipped\n$/)
     expect(status).toBe(0)
+  })
+})
+
+describe('a run of all checks', () => {
+  function startOn(date, { isNightly }) {
+    onTestFinished(() => void vi.useRealTimers().unstubAllEnvs())
+    vi.setSystemTime(date)
+    vi.stubEnv('CHECK_ALL', '1').stubEnv('CHECK_NIGHTLY', isNightly ? '1' : '')
+    vi.stubEnv('npm_config_before', undefined)
+    lockVersions()
+    return { seed: firstSeed(), publishedBefore: process.env.npm_config_before }
+  }
+
+  it('has the same seeds and packages on every day, as a release needs', () => {
+    const first = startOn('2030-01-01', { isNightly: false })
+    expect(first.publishedBefore).toBeDefined()
+    expect(startOn('2031-02-03', { isNightly: false })).toEqual(first)
+  })
+
+  it('has new seeds and the newest packages at night', () => {
+    const first = startOn('2030-01-01', { isNightly: true })
+    expect(first.publishedBefore).toBeUndefined()
+    expect(startOn('2030-01-02', { isNightly: true }).seed).toBe(first.seed + 1_000)
   })
 })
 
