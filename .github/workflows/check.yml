@@ -18,6 +18,11 @@ jobs:
       fail-fast: false
       matrix:
         script: [lint, test]
+        node: [24]
+        # The oldest supported release. All other checks use the Node of our image.
+        include:
+          - script: test
+            node: 20
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
@@ -26,7 +31,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
           package-manager-cache: false
       - run: npm run ${{ matrix.script }}
   group:
@@ -53,7 +58,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 24
           package-manager-cache: false
       - uses: actions/setup-go@v6
         with:

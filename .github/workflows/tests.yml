@@ -19,7 +19,7 @@ jobs:
         # The job `check` runs these.
         exclude:
           - os: ubuntu-latest
-            node: 20
+            node: 24
     runs-on: ${{ matrix.os }}
     # hearsay has never been tested on macOS and Windows, so they report and do not block.
     continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}

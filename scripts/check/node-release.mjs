@@ -2,8 +2,8 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { root, run } from './commands.mjs'
 
-/** The supported releases of Node after 20, on which everything else runs. */
-export const NODE_RELEASES = [22, 24, 26]
+/** The supported releases of Node. */
+export const NODE_RELEASES = [20, 22, 24, 26]
 
 /** The program of that release, which comes as an npm package and stays in the cache. */
 export async function nodeOf(major) {

@@ -43,7 +43,9 @@ const older = {
 }
 
 export type Runtime = keyof typeof runtimes | keyof typeof older
-export const RUNTIMES = (IS_ALL ? Object.keys(runtimes) : ['Node 24', 'Bun', 'Deno']) as Runtime[]
+/** Node 20 and 24 carry an asynchronous context in different ways. The other suites cover our own. */
+const otherNode = Number.parseInt(process.versions.node, 10) < 24 ? 'Node 24' : 'Node 20'
+export const RUNTIMES = (IS_ALL ? Object.keys(runtimes) : [otherNode, 'Bun', 'Deno']) as Runtime[]
 
 /** The command that runs a file there. */
 export async function commandOf(runtime: Runtime): Promise<string[]> {
