@@ -324,6 +324,9 @@ export class Connector {
     // and lose the requests that we have written to it.
     const hasWon = link?.instanceId === hello.instanceId && !link.hasSubscribed
     if (hasWon && name < peer.name && now - link.openedAt < OUR_TURN_MS) return false
+    // The peer doubts its link. A busy process postpones its writes, so our answer on that link
+    // must leave before the `welcome` does, or the peer would replace a link that works.
+    if (link?.instanceId === hello.instanceId) link.connection.pipe.writeNow?.()
     if (attempt !== undefined && name < peer.name) {
       if (this.isOurTurn(now, attempt)) return false
       // The peer's dial has reached us while ours has not succeeded, so abandon our dial. The peer

@@ -14,6 +14,8 @@ export interface Pipe {
    * Writes a frame. The caller may overwrite its bytes once `waitingBytes` no longer counts them.
    */
   write(frame: Uint8Array): void
+  /** Sends the queued frames immediately. */
+  writeNow?(): void
   close(): void
   /** Whether the connection stays on this machine, so that there is no line to share. */
   readonly isLocal?: boolean

@@ -34,6 +34,39 @@ describe('a request', () => {
     expect([a.answers, b.requests.length]).toEqual([['(lost)'], 1])
   })
 
+  it('keeps its link if a busy peer postpones its writes until a second connection arrives', () => {
+    const { network, a, b } = pair()
+    a.ask('b', 'one', [])
+    network.run(1_000)
+    const { pipe } = b.links.connector.peer('a').link.connection
+    using write = vi.spyOn(pipe, 'write').mockReturnValue()
+    pipe.writeNow = () => {
+      const postponed = [...write.mock.calls]
+      write.mockRestore()
+      for (const [frame] of postponed) pipe.write(frame)
+    }
+    // Only the caller doubts the link, since it is the one that hears nothing.
+    using _watch = vi.spyOn(b.links.liveness, 'watch').mockReturnValue(1_000)
+    a.ask('b', 'two')
+    network.run(5_000)
+    expect(a.answers).toEqual(['two, says b'])
+  })
+
+  it('does not hurry the writes to a former process, whose last frames may be unread', () => {
+    const { network, a, b } = pair()
+    a.ask('b', 'one')
+    network.run(1_000)
+    const writeNow = vi.fn()
+    Object.assign(b.links.connector.peer('a').link.connection.pipe, { writeNow })
+    a.crash(true)
+    const again = network.start('a')
+    again.sees('b')
+    again.ask('b', 'two')
+    network.run(500)
+    expect(again.answers).toEqual(['two, says b'])
+    expect(writeNow).not.toHaveBeenCalled()
+  })
+
   it('waits while no connection can be opened, and is sent once the network recovers', () => {
     const { network, a } = pair()
     network.setCut('a', 'b', true)

@@ -59,8 +59,6 @@ export interface LinkPipe extends Pipe {
    * `finish`). They are ignored if they belong to another connection.
    */
   append?(tail: Tail): void
-  /** Sends the queued frames immediately. */
-  writeNow?(): void
 }
 
 export interface PipeHandler {
