@@ -192,8 +192,8 @@ export const linkLimits = {
    * The maximum total size of the requests in flight to one peer. Further requests are refused. A
    * request's `headroom` multiplies this limit.
    *
-   * The limit also applies to the large requests and responses that are queued on a link. We check
-   * that after sending a binary or large response, and close the link if they exceed the limit.
+   * The limit also applies to the large requests and responses that are queued on a link. While
+   * they exceed it, an error is sent in place of each further large response.
    */
   inFlightBytes: 64 * 1024 * 1024,
   /**

@@ -131,20 +131,32 @@ describe('a link closes when the peer', () => {
     network.run(60)
     expect(network.refusals).toBe(1)
   })
+})
 
-  it('keeps sending requests but does not read the responses', () => {
-    const { network, a, b } = meet({ inFlightBytes: 5_000 })
-    // As if the others never said that they took something.
-    write(a)
-    const [end] = b.ends
-    const ask = (id: number): void => {
-      const question = { handler: 'h', key: undefined, timeoutMs: 1_000, form: 1 }
-      end.write(encodeFrame({ type: 'request', id, ...question, data: Buffer.from(LARGE) }))
-      network.run(60)
+describe('a link with more large responses than it may queue', () => {
+  function flooded() {
+    const { network, a, b } = meet({ inFlightBytes: 5_000, partBytes: 150 })
+    for (let count = 0; count < 11; count++) a.ask('b', 'keep waiting')
+    network.run(1_000)
+    for (const [index, request] of b.requests.slice(1).entries()) {
+      const data = Buffer.from(index < 10 ? LARGE : 'small')
+      b.links.requests.respond(network.now, request, { outcome: 'value', form: 1, data })
     }
-    ask(101)
-    expect(network.refusals).toBe(0)
-    ask(102)
-    expect(network.refusals).toBe(1)
+    const { queuedBytes } = b.links.connector.peer('a').link.lanes
+    network.run(5_000)
+    return { a, queuedBytes }
+  }
+
+  it('delivers those that fit, and small ones', () => {
+    expect(answered(flooded().a).filter(Boolean).sort()).toEqual(['large', 'large', 'small'])
+  })
+
+  it('fails the others as calls that have run', () => {
+    const failures = flooded().a.answers.filter((answer) => answer.startsWith('('))
+    expect(failures).toEqual(Array(8).fill('(threw)'))
+  })
+
+  it('exceeds its limit by at most one response while the peer does not read', () => {
+    expect(flooded().queuedBytes).toBeLessThan(5_000 + LARGE.length)
   })
 })

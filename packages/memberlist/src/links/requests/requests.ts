@@ -125,9 +125,7 @@ export class LinkRequests {
 
   respond(now: number, request: IncomingRequest, response: OutgoingResponse): void {
     const { responder } = request as LinkedRequest
-    if (!responder.respond(now, request, response)) {
-      this.connector.refuse(now, responder.link.connection, 'limit')
-    }
+    responder.respond(now, request, response)
     // While we are leaving, flush at once: a `bye` may be written at any time, and must not
     // overtake the response.
     if (this.connector.isLeaving) this.flush(now)

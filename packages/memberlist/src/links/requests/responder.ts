@@ -3,7 +3,7 @@ import { JSON_ARRAY, NO_BYTES, toBytes } from '../content.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Link } from '../link.ts'
 import { Batch, type PendingBatches } from './batch.ts'
-import { encodeResponses, type Numbered } from './codec.ts'
+import { encodeResponses, ITEM_BYTES, type Numbered } from './codec.ts'
 import {
   type IncomingRequest,
   MAX_HEADROOM,
@@ -29,6 +29,11 @@ const TOO_LARGE: OutgoingResponse = {
   outcome: 'threw',
   form: JSON_ARRAY,
   data: '{"message":"The answer is too large to be sent.","code":"ERR_TOO_LARGE"}',
+}
+/** The handler has run, so neither the outcome nor the code may be that of an overload. */
+const NO_ROOM: OutgoingResponse = {
+  ...TOO_LARGE,
+  data: '{"message":"The handler ran, but its answer was dropped, because too much data is waiting for this connection. Ask for fewer large values at once.","code":"ERR_TOO_LARGE"}',
 }
 
 /** Handles the requests that arrive on one link, and sends our responses. */
@@ -79,17 +84,12 @@ export class Responder {
     else cancel(request)
   }
 
-  /**
-   * Sends a response, unless the request needs none. Returns false if the link must be closed,
-   * because too many bytes of large frames are waiting to be sent.
-   */
-  respond(now: number, request: IncomingRequest, response: OutgoingResponse): boolean {
-    if (!request.isOpen) return true
+  /** Sends a response, unless the request needs none. */
+  respond(now: number, request: IncomingRequest, response: OutgoingResponse): void {
+    if (!request.isOpen) return
     request.isOpen = false
     if (this.open.size > 0) this.open.delete(request.id)
-    const isSendable = fits(response.data, this.limits.frameBytes - HEAD_BYTES)
-    const isWaiting = this.enqueue(now, request.id, isSendable ? response : TOO_LARGE)
-    return isWaiting || this.link.lanes.waitingBytes <= this.limits.inFlightBytes
+    this.enqueue(now, request.id, this.sendable(response))
   }
 
   cancel(id: number): void {
@@ -104,10 +104,16 @@ export class Responder {
     this.open.clear()
   }
 
-  private enqueue(now: number, id: number, body: OutgoingResponse): boolean {
-    const isWaiting = this.batch.add(now, { id, body }, 0)
-    if (isWaiting) this.batches.add(this.batch)
-    return isWaiting
+  /** Returns the response, or the error to send in its place if the link has no room for it. */
+  private sendable(response: OutgoingResponse): OutgoingResponse {
+    const { partBytes, frameBytes, inFlightBytes } = this.limits
+    if (!fits(response.data, frameBytes - HEAD_BYTES)) return TOO_LARGE
+    if (fits(response.data, 2 * partBytes - ITEM_BYTES)) return response
+    return this.link.lanes.waitingBytes > inFlightBytes ? NO_ROOM : response
+  }
+
+  private enqueue(now: number, id: number, body: OutgoingResponse): void {
+    if (this.batch.add(now, { id, body }, 0)) this.batches.add(this.batch)
   }
 
   private write(now: number, items: readonly Numbered<OutgoingResponse>[]): void {
