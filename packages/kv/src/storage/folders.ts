@@ -1,4 +1,5 @@
-import { copyFile, link, open, readdir, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { copyFile, link, open, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isMissing, makeDirectory } from './disk.ts'
 
@@ -21,17 +22,35 @@ export async function linkAll(from: string, to: string): Promise<void> {
 
 /**
  * Returns the names of the files in a directory, or an empty list if the directory does not exist.
+ * A link counts as its target. Windows also lists every file that OneDrive has synced as a link.
  */
 export async function namesIn(path: string): Promise<string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
     if (isMissing(error)) return []
     throw error
   })
-  return entries.filter((entry) => entry.isFile()).map(({ name }) => name)
+  const names: string[] = []
+  for (const entry of entries) {
+    const isFile = entry.isSymbolicLink() ? await mayBeFile(join(path, entry.name)) : entry.isFile()
+    if (isFile) names.push(entry.name)
+  }
+  return names
 }
 
-export function linkOrCopy(from: string, to: string): Promise<void> {
-  return link(from, to).catch(() => copyFile(from, to))
+/** A file that cannot be examined still counts, or a failing disk would look like an empty store. */
+function mayBeFile(path: string): Promise<boolean> {
+  return stat(path).then(
+    (target) => target.isFile(),
+    (error: unknown) => !isMissing(error),
+  )
+}
+
+export async function linkOrCopy(from: string, to: string): Promise<void> {
+  await link(from, to).catch(() => copyFile(from, to))
+  if (existsSync(to)) return
+  // Linux has linked a relative symbolic link, which leads nowhere from its new directory.
+  await rm(to)
+  await copyFile(from, to)
 }
 
 /** Makes the names in a directory survive a power failure, where the system can do that. */

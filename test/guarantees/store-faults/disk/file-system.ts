@@ -70,7 +70,9 @@ export const fileSystemPromises = {
   readdir: (path: string, options?: { withFileTypes?: boolean }): Promise<unknown[]> =>
     call(`list ${path}`, (disk) =>
       Array.from(disk.folder(path), ([name, node]) =>
-        options?.withFileTypes === true ? { name, isFile: () => !(node instanceof Map) } : name,
+        options?.withFileTypes === true
+          ? { name, isFile: () => !(node instanceof Map), isSymbolicLink: () => false }
+          : name,
       ),
     ),
   rename: (from: string, to: string): Promise<void> =>
