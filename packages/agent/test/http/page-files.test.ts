@@ -1,7 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
+import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { PageFiles } from '../../src/daemon/http/page/page-files.ts'
 
 let folder = ''
@@ -31,6 +33,15 @@ const get = (path: string, headers: Record<string, string> = {}) => {
 }
 
 describe("The dashboard's file server", () => {
+  test('serves files and folders that are listed as links, and skips a broken link', () => {
+    needs('symbolic links')
+    const links = temporaryDirectory()
+    for (const name of ['index.html', 'icon.svg', 'assets', 'missing']) {
+      symlinkSync(join(folder, name), join(links, name))
+    }
+    expect(new PageFiles(links).paths.sort()).toEqual(page.paths.sort())
+  })
+
   test.each([
     ['/', 'text/html; charset=utf-8'],
     ['/icon.svg', 'image/svg+xml'],

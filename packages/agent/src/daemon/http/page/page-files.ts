@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, extname, join, relative, sep } from 'node:path'
+import { dirname, extname, join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { RequestHead } from '../server/exchange.ts'
 import { entityTag, hasTag, Reply } from '../server/reply.ts'
@@ -42,11 +42,12 @@ export class PageFiles {
    */
   constructor(folder: string | undefined) {
     if (folder === undefined) return
-    for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
-      if (!entry.isFile()) continue
-      const path = join(entry.parentPath, entry.name)
+    // The types in a listing are no help: Windows calls every synced file and folder a link.
+    for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+      const path = join(folder, name)
+      if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) continue
       const encoding = encodings[extname(path)]
-      const url = `/${relative(folder, path).split(sep).join('/')}`
+      const url = `/${name.split(sep).join('/')}`
         .replace(/\.(br|gz)$/, '')
         .replace(/^\/index\.html$/, '/')
       const bytes = new Uint8Array(readFileSync(path))
