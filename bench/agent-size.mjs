@@ -49,10 +49,11 @@ function processorSeconds({ child }) {
 }
 
 function diskMiB(folder) {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   const sizes = files
+    .map((name) => statSync(join(folder, name)))
     .filter((file) => file.isFile())
-    .map((file) => statSync(join(file.parentPath, file.name)).size)
+    .map((file) => file.size)
   return sizes.reduce((sum, size) => sum + size, 0) / 1_048_576
 }
 

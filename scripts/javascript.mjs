@@ -9,7 +9,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { basename, dirname, join, relative } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rolldown } from 'rolldown'
 
@@ -139,9 +139,9 @@ function referenceTo(file) {
 
 /** What an earlier build left. At the end, since a process may be running what it overwrites. */
 function removeOthers(folder, files) {
-  for (const entry of readdirSync(folder, { withFileTypes: true, recursive: true })) {
-    const path = join(entry.parentPath, entry.name)
-    const name = relative(folder, path).replaceAll('\\', '/')
+  for (const entry of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    const path = join(folder, entry)
+    const name = entry.replaceAll('\\', '/')
     const isJavaScript = /\.c?js$/.test(name) && !/^(types|page)\//.test(name)
     if (isJavaScript && !files.has(name)) rmSync(path)
   }

@@ -36,9 +36,9 @@ export function buildLibrary(given) {
 /** When the last of these files was changed; milliseconds. */
 function newest(directory, names) {
   let latest = 0
-  for (const entry of readdirSync(directory, { withFileTypes: true, recursive: true })) {
-    if (!entry.isFile() || !names.test(entry.name)) continue
-    latest = Math.max(latest, modified(join(entry.parentPath ?? entry.path, entry.name)))
+  for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
+    if (!names.test(name)) continue
+    latest = Math.max(latest, modified(join(directory, name)))
   }
   return latest
 }

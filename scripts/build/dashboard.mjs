@@ -28,11 +28,9 @@ function newest(paths) {
 function newestIn(path) {
   const status = statSync(path)
   if (!status.isDirectory()) return status.mtimeMs
-  const entries = readdirSync(path, { withFileTypes: true, recursive: true })
-  return Math.max(
-    status.mtimeMs,
-    ...entries.map((e) => statSync(join(e.parentPath, e.name)).mtimeMs),
-  )
+  // With `withFileTypes`, Node skips the folders that OneDrive has synced, since they look like links.
+  const names = readdirSync(path, { recursive: true, encoding: 'utf8' })
+  return Math.max(status.mtimeMs, ...names.map((name) => statSync(join(path, name)).mtimeMs))
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -60,10 +60,14 @@ export async function programs() {
 
 function stateOfSources() {
   const hash = createHash('sha1')
-  const files = readdirSync(path('../../packages'), { recursive: true, withFileTypes: true })
-  const isSource = ({ name, parentPath }) =>
-    /\.ts$/.test(name) && /[\\/](src|programs)\b/.test(parentPath)
-  const all = files.filter(isSource).map(({ name, parentPath }) => join(parentPath, name))
+  // With `withFileTypes`, Node skips the folders that OneDrive has synced, since they look like links.
+  const all = filesIn('../../packages', '')
+    .flatMap((folder) => [join(folder, 'src'), join(folder, 'test')])
+    .filter((folder) => existsSync(folder))
+    .flatMap((folder) =>
+      readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)),
+    )
+    .filter((file) => /[\\/](src|programs)[\\/].*\.ts$/.test(file))
   for (const file of [...all.sort(), ...small, path('../../package-lock.json')]) {
     const { mtimeMs, size } = statSync(file)
     hash.update(`${file} ${mtimeMs} ${size}\n`)
