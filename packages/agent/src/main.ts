@@ -1,7 +1,7 @@
 import { printableWithStack } from '@hearsay/input'
 import { CommanderError } from 'commander'
 import { runProgram } from './cli/program.ts'
-import { CommandFailure, type ExitCode, exitCodes, failureOf } from './failure.ts'
+import { CommandFailure, type ExitCode, exitCodes, failureOf, reasonOf } from './failure.ts'
 import { flushed, type ProcessIo } from './output/streams.ts'
 
 const interrupted = new AbortController()
@@ -68,7 +68,7 @@ listenToSignals()
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (process.stdout.listenerCount('error') > 1) return
   if (error.code === 'EPIPE') process.exit(exitCodes.done)
-  const message = `The output could not be written: ${error.message}.`
+  const message = `The output could not be written: ${reasonOf(error)}.`
   printFailure(new CommandFailure(exitCodes.failed, 'ERR_FILE', message))
   process.exit(exitCodes.failed)
 })

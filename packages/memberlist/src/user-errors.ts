@@ -15,8 +15,17 @@ export function printWarning(text: string, error?: unknown): void {
  * object without a prototype.
  */
 export function reasonOf(error: unknown): string {
-  if (error instanceof Error) return error.message
+  if (error instanceof Error) return messageOf(error)
   return typeof error === 'string' ? error : inspect(error)
+}
+
+/**
+ * Node has no name for a used-up disk quota, and calls it an unknown error. The numbers are those of
+ * Linux and of macOS and the BSDs. They do not come from `node:os`, because browsers load this file.
+ */
+function messageOf({ errno, message }: NodeJS.ErrnoException): string {
+  const isQuota = errno !== undefined && errno === (process.platform === 'linux' ? -122 : -69)
+  return isQuota ? message.replace(/^[^,]*/, 'EDQUOT: disk quota exceeded') : message
 }
 
 /**

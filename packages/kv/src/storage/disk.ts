@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { reasonOf as messageOf } from '@hearsay/memberlist/internal'
 
 /**
  * Returns the code and message of an error's innermost cause. LevelDB's outer error only says that
@@ -8,7 +9,7 @@ import { dirname } from 'node:path'
 export function reasonOf(error: unknown): { code: string | undefined; text: string } {
   if (!(error instanceof Error)) return { code: undefined, text: String(error) }
   if (error.cause instanceof Error) return reasonOf(error.cause)
-  return { code: (error as NodeJS.ErrnoException).code, text: error.message }
+  return { code: (error as NodeJS.ErrnoException).code, text: messageOf(error) }
 }
 
 export function isMissing(error: unknown): boolean {

@@ -64,5 +64,7 @@ export async function roomToRepair(path: string): Promise<number> {
 
 /** Compares the needed and the free space, in words that follow "It needs". */
 export function roomText(neededBytes: number, free: number): string {
-  return `${Math.ceil(neededBytes / MIB)} MiB of free space, and has ${Math.floor(free / MIB)} MiB`
+  const needed = `${Math.ceil(neededBytes / MIB)} MiB of free space`
+  // At a used-up quota, the disk may report free space that this user cannot have.
+  return free >= neededBytes ? needed : `${needed}, and has ${Math.floor(free / MIB)} MiB`
 }

@@ -7,7 +7,7 @@ import { byteSizeText } from '../../configuration/byte-size.ts'
 import { single, toggle } from '../../configuration/flag.ts'
 import { copyRemedy } from '../../contract/copy-remedy.ts'
 import { decodeEntry, entryLines, headerLine, lastLine } from '../../contract/export-format.ts'
-import { CommandFailure, exitCodes, usageFailure } from '../../failure.ts'
+import { CommandFailure, exitCodes, reasonOf, usageFailure } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
 import { type Progress, withProgress } from '../../output/progress.ts'
 import type { Sink } from '../../output/streams.ts'
@@ -218,6 +218,6 @@ function explained(error: unknown, file: string, outcome: string): unknown {
     return new CommandFailure(error.exitCode, error.code, `${error.message} ${outcome}`, error.hint)
   }
   if (!(error instanceof Error && 'syscall' in error)) return error
-  const text = `${file === '-' ? 'The pipe' : file} cannot be used: ${error.message}. ${outcome}`
+  const text = `${file === '-' ? 'The pipe' : file} cannot be used: ${reasonOf(error)}. ${outcome}`
   return new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', printable(text))
 }
