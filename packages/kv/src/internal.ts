@@ -20,6 +20,7 @@ export { checkSettings, defaultKvSettings, type KvSettings } from './settings.ts
 export { diskRefuses, makeDirectory } from './storage/disk.ts'
 export { checkFormat } from './storage/format.ts'
 export { openStorageWithProgress } from './storage/open-storage.ts'
+export { reserveDirectory } from './storage/reservation.ts'
 export type { WatchedFiles } from './storage/storage.ts'
 export { deleteAbsent, holdWarnings } from './stores/base-store.ts'
 export { type CopyView, copyViewOf } from './stores/copy-view.ts'

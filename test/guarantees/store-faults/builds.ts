@@ -122,4 +122,12 @@ class VirtualDate extends Date {
   }
 }
 
-const virtualProcess: unknown = Object.create(process, { pid: { get: () => currentProcess().id } })
+const reservations = new WeakMap<object, unknown>()
+const virtualProcess: unknown = Object.create(process, {
+  pid: { get: () => currentProcess().id },
+  // Each process has its own list of the directories that it has open.
+  [Symbol.for('hearsay.directories')]: {
+    get: () => reservations.get(currentProcess()),
+    set: (value: unknown) => void reservations.set(currentProcess(), value),
+  },
+})

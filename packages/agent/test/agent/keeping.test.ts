@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { Keyring } from '@hearsay/memberlist'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { forgetReservations } from '../../../kv/test/storage/contents.ts'
+import { isLocked } from '../../../kv/test/storage/is-locked.ts'
 import { keyId, keyText } from '../../src/configuration/key.ts'
 import { HttpProblem } from '../../src/contract/problem.ts'
 import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
@@ -184,12 +186,24 @@ describe('A data directory', () => {
       await (await DataDirectory.open(directory)).release()
       harm()
       const data = await DataDirectory.open(directory)
+      forgetReservations()
       const failure = await failureOf(() => DataDirectory.open(directory))
       expect(failure).toMatchObject({ code: 'ERR_DATA_DIR_IN_USE', exitCode: 2 })
       expect(data.isGone).toBe(false)
       await data.release()
+      await (await DataDirectory.open(directory)).release()
     },
   )
+
+  test('stays locked after its own process has tried to open it again', {
+    tags: 'slow',
+  }, async () => {
+    const data = await DataDirectory.open(directory)
+    const failure = await failureOf(() => DataDirectory.open(directory))
+    expect(failure.message).toContain('which this process already uses')
+    expect(isLocked(join(directory, 'agent.lock'))).toBe(true)
+    await data.release()
+  })
 
   test('is taken over from a process that exited without releasing it', async () => {
     writeFileSync(join(directory, 'agent.pid'), '999999999\n')

@@ -43,6 +43,8 @@ interface InitialState {
    */
   readonly files: Files | undefined
   readonly entries: CheckedEntries
+  /** Lets this process open the directory again. */
+  readonly release: () => void
 }
 
 /** A `Storage` that keeps its records in LevelDB. Create it with `openStorage`. */
@@ -50,6 +52,7 @@ export class DiskStorage implements Storage, WatchedFiles {
   readonly damage: StorageDamage | undefined
   private readonly path: string
   private readonly maxBytes: number
+  private readonly release: () => void
   private readonly meta: Map<string, Uint8Array>
   /**
    * The entries that were read while opening. Undefined after they were loaded, or after a write
@@ -77,7 +80,11 @@ export class DiskStorage implements Storage, WatchedFiles {
   private working: Promise<void> | undefined
   private closed: Promise<void> | undefined
 
-  constructor(path: string, { files, entries, found, damage }: InitialState, maxBytes: number) {
+  constructor(
+    path: string,
+    { files, entries, found, damage, release }: InitialState,
+    maxBytes: number,
+  ) {
     this.path = path
     this.maxBytes = maxBytes
     this.liveBytes = found.ledger.liveBytes
@@ -86,6 +93,7 @@ export class DiskStorage implements Storage, WatchedFiles {
     this.entries = entries
     this.meta = found.meta
     this.damage = damage
+    this.release = release
   }
 
   get pending(): { writes: number; bytes: number } {
@@ -271,7 +279,7 @@ export class DiskStorage implements Storage, WatchedFiles {
   }
 
   close(): Promise<void> {
-    this.closed ??= this.closeFiles()
+    this.closed ??= this.closeFiles().finally(this.release)
     return this.closed
   }
 

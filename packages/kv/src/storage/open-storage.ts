@@ -10,6 +10,7 @@ import { Files } from './files.ts'
 import { checkFormat, markFormat } from './format.ts'
 import type { Inspection } from './inspection.ts'
 import { locate, takeDamagedFiles } from './rebuild.ts'
+import { reserveDirectory } from './reservation.ts'
 import type { Storage, StorageDamage, WatchedFiles } from './storage.ts'
 import { freeBytes, roomText, roomToRepair } from './usage.ts'
 
@@ -28,8 +29,8 @@ import { freeBytes, roomText, roomToRepair } from './usage.ts'
  *
  * Pass the storage to `openNativeStore` or `openGoExampleStore`. Closing the store closes it too.
  *
- * @throws KvError ERR_KV_STORAGE with `data.reason`: `in-use` by another process, `unusable` (no
- * permission, not a directory), `version` (a later hearsay wrote it), or `package` (classic-level is
+ * @throws KvError ERR_KV_STORAGE with `data.reason`: `in-use` by this or another process, `unusable`
+ * (no permission, not a directory), `version` (a later hearsay wrote it), or `package` (classic-level is
  * not installed). Then the stored data has not changed.
  */
 export function openStorage(
@@ -52,21 +53,41 @@ export async function openStorageWithProgress(
 ): Promise<Awaited<ReturnType<typeof openStorage>> & WatchedFiles> {
   const path = join(directory, 'entries')
   const entries = new CheckedEntries(onProgress)
-  let opened: { files?: Files; found: Inspection; repairedFault?: string }
+  const release = await reserveDirectory(directory)
+  if (release === undefined) {
+    throw new KvError(
+      'ERR_KV_STORAGE',
+      `${directory} is already open in this process. Reuse that store, or close it first.`,
+      { reason: 'in-use', path },
+    )
+  }
+  try {
+    const { files, found, repairedFault } = await openFiles(directory, path, entries)
+    const damage = await damageReport(path, found, repairedFault)
+    return new DiskStorage(path, { files, found, entries, damage, release }, maxBytes)
+  } catch (error) {
+    release()
+    throw error
+  }
+}
+
+async function openFiles(
+  directory: string,
+  path: string,
+  entries: CheckedEntries,
+): Promise<{ files?: Files; found: Inspection; repairedFault?: string }> {
   try {
     makeDirectory(directory)
     const isMarked = checkFormat(directory)
-    opened = await Files.open(path, { entries })
+    const opened = await Files.open(path, { entries })
     if (!isMarked) await markFormat(directory)
+    return opened
   } catch (error) {
     if (!diskRefuses(error)) {
       throw error instanceof KvError ? error : unusable(directory, reasonOf(error).text, error)
     }
-    opened = { found: await readOnly(path, entries, error) }
+    return { found: await readOnly(path, entries, error) }
   }
-  const { files, found, repairedFault } = opened
-  const damage = await damageReport(path, found, repairedFault)
-  return new DiskStorage(path, { files, found, entries, damage }, maxBytes)
 }
 
 async function damageReport(

@@ -30,3 +30,8 @@ export async function contents(storage: Storage): Promise<Record<string, string>
   }
   return found
 }
+
+/** Makes the next opening unaware of this process's open directories, as another process would be. */
+export function forgetReservations(): void {
+  Reflect.deleteProperty(process, Symbol.for('hearsay.directories'))
+}

@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { ClassicLevel } from 'classic-level'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { openStorage } from '../../src/storage/open-storage.ts'
-import { batchOf, contents, temporaryDirectory } from './contents.ts'
+import { batchOf, contents, forgetReservations, temporaryDirectory } from './contents.ts'
 
 const OWN_FILES = ['confirmed', 'entries', 'format']
 let afterRemoval: (() => Promise<void>) | undefined
@@ -50,6 +50,7 @@ test('When a starting storage briefly closes its database to delete a snapshot, 
   await startAndWrite(directory, 'a', 'b')
   afterRemoval = () => {
     afterRemoval = undefined
+    forgetReservations()
     return startAndWrite(directory, 'other')
   }
   await using storage = await openStorage(directory)
@@ -60,6 +61,7 @@ test('Opening a storage that is in use fails with "in-use" even if its snapshot 
   const directory = temporaryDirectory()
   await startAndWrite(directory, 'a')
   await using storage = await openStorage(directory)
+  forgetReservations()
   await expect(openStorage(directory)).rejects.toMatchObject({ data: { reason: 'in-use' } })
   await storage.close()
   await startAndWrite(directory, 'b')

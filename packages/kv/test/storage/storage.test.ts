@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { MemoryStorage } from '../../src/deprecated.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { Storage } from '../../src/storage/storage.ts'
-import { batchOf, contents, temporaryDirectory } from './contents.ts'
+import { batchOf, contents, forgetReservations, temporaryDirectory } from './contents.ts'
 
 /** A storage, and how to have what the next process finds. */
 type Opened = { storage: Storage; reopen: () => Promise<Opened> }
@@ -150,6 +150,7 @@ describe('A storage directory', () => {
     const directory = temporaryDirectory()
     const { storage, reopen } = await onDisk(directory)
     await storage.write(batchOf({ a: '1' }))
+    forgetReservations()
     await expect(openStorage(directory)).rejects.toMatchObject({
       code: 'ERR_KV_STORAGE',
       message: `${join(directory, 'entries')} is in use by another process; each agent needs its own data directory.`,

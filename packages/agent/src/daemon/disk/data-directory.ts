@@ -69,13 +69,20 @@ export class DataDirectory {
       if (!diskRefuses(error)) throw unusable(path, error)
     }
     const lock = await lockDirectory(join(path, 'agent.lock'))
-    if (lock === 'taken') throw inUse(path, runningOwnerOf(path))
+    if (lock === 'this process') {
+      throw usageFailure(
+        `--data-dir got ${path}, which this process already uses; each agent needs its own directory.`,
+        'Give another directory, or stop the first agent.',
+        'ERR_DATA_DIR_IN_USE',
+      )
+    }
+    if (lock === 'another process') throw inUse(path, runningOwnerOf(path))
     try {
       const data = new DataDirectory(path)
       data.kernelLock = lock
       return data
     } catch (error) {
-      await lock?.close()
+      await lock.close()
       throw error
     }
   }

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs'
+import { reserveDirectory } from '@hearsay/kv/internal'
 import { systemCode } from '../../failure.ts'
 
 /**
@@ -11,11 +12,29 @@ export interface DirectoryLock {
 }
 
 /**
- * Tries to take the lock at `path`.
+ * Tries to take the lock at `path`. If the disk does not allow locking, the result keeps out only
+ * this process.
+ * @returns the lock, or who holds it
+ */
+export async function lockDirectory(
+  path: string,
+): Promise<DirectoryLock | 'this process' | 'another process'> {
+  const release = await reserveDirectory(path)
+  if (release === undefined) return 'this process'
+  const lock = await takeKernelLock(path).catch((error: unknown) => {
+    release()
+    throw error
+  })
+  if (lock !== 'taken') return { close: () => Promise.resolve(lock?.close()).finally(release) }
+  release()
+  return 'another process'
+}
+
+/**
  * @returns `taken` if another process holds the lock, or undefined if the disk does not allow
  * locking
  */
-export async function lockDirectory(path: string): Promise<DirectoryLock | 'taken' | undefined> {
+async function takeKernelLock(path: string): Promise<DirectoryLock | 'taken' | undefined> {
   const { ClassicLevel } = await import('classic-level')
   for (let attempt = 0; attempt < 2; attempt++) {
     const database = new ClassicLevel(path)
