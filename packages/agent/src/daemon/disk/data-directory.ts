@@ -52,6 +52,8 @@ export class DataDirectory {
   storage: WatchedFiles | undefined
   private readonly lockPath: string
   private saved = ''
+  /** The content of `members.json` that the disk has refused. Later changes build on it. */
+  private unsaved: z.infer<typeof membersSchema> | undefined
   /**
    * The text that this process wrote to `agent.pid`. It is undefined if the disk refused the write.
    */
@@ -191,7 +193,7 @@ export class DataDirectory {
 
   private read(): z.infer<typeof membersSchema> | undefined {
     try {
-      return membersSchema.parse(readJsonFile(this.membersPath))
+      return this.unsaved ?? membersSchema.parse(readJsonFile(this.membersPath))
     } catch {
       return undefined
     }
@@ -226,11 +228,17 @@ export class DataDirectory {
       this.write({ ...before, members: members ?? [] })
   }
 
+  /** Writes the changes to the members that the disk has refused, if there are any. */
+  flushMembers(): void {
+    if (this.unsaved !== undefined) this.write(this.unsaved)
+  }
+
   private write(content: z.infer<typeof membersSchema>): void {
     const text = `${JSON.stringify({ ...content, copyOf: this.copyOf }, null, 2)}\n`
-    if (text === this.saved) return
-    writePrivately(this.membersPath, text)
+    this.unsaved = content
+    if (text !== this.saved) writePrivately(this.membersPath, text)
     this.saved = text
+    this.unsaved = undefined
   }
 
   /**

@@ -4,6 +4,7 @@ import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { hasRealPeer, onRealPeer } from './real-peers.ts'
 
 const SAVE_INTERVAL_MS = 1_000
+const RETRY_INTERVAL_MS = 5_000
 
 interface Parts {
   readonly list: Pick<AgentMemberlist, 'members' | 'on'>
@@ -17,6 +18,8 @@ interface Parts {
 export class SavedMembers implements Disposable {
   private readonly parts: Parts
   private timer: NodeJS.Timeout | undefined
+  /** Runs from a write that the disk has refused until the next one that succeeds. */
+  private retryTimer: NodeJS.Timeout | undefined
   private hasUnsavedChanges = false
   private isClosed = false
 
@@ -91,18 +94,26 @@ export class SavedMembers implements Disposable {
   [Symbol.dispose](): void {
     this.isClosed = true
     clearTimeout(this.timer)
+    clearInterval(this.retryTimer)
   }
 
   private write(): void {
     this.change((data) => data.saveMembers(this.parts.list.members, this.parts.hasAllKeys()))
   }
 
-  private change(write: (data: DataDirectory) => void): void {
+  private change(write?: (data: DataDirectory) => void): void {
     const { data, log } = this.parts
+    if (data === undefined) return
     try {
-      if (data !== undefined) write(data)
+      write?.(data)
+      data.flushMembers()
+      clearInterval(this.retryTimer)
+      this.retryTimer = undefined
     } catch (error) {
+      if (this.retryTimer !== undefined) return
       log.warn({ error: String(error) }, 'The list of members could not be saved.')
+      if (this.isClosed) return
+      this.retryTimer = setInterval(() => this.change(), RETRY_INTERVAL_MS).unref()
     }
   }
 }
