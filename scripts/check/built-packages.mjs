@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { published } from '../javascript.mjs'
 import { add, outcome, root, run, tool } from './commands.mjs'
@@ -25,16 +25,28 @@ export async function builtPackages() {
     const { code } = await run(process.execPath, [join('examples', example)])
     results.push(outcome(code === 0))
   }
-  return add(...results, await rebuild())
+  return add(...results, avoidsUndici(), await rebuild())
 }
 
-/** Some checks build again while others load the packages, so that must leave every file alone. */
-async function rebuild() {
-  const files = published.flatMap((name) => {
+function builtFiles() {
+  return published.flatMap((name) => {
     const folder = join(root, 'packages', name, 'dist')
     const scripts = readdirSync(folder, { recursive: true }).filter((file) => /\.c?js$/.test(file))
     return scripts.map((file) => join(folder, file))
   })
+}
+
+/** packages/agent/src/node-http.ts says what an import of node:http costs at each start. */
+function avoidsUndici() {
+  const pattern = /^import .*"node:http"/m
+  const files = builtFiles().filter((file) => pattern.test(readFileSync(file, 'utf8')))
+  for (const file of files) console.error(`${file} imports node:http, which loads undici.`)
+  return outcome(files.length === 0)
+}
+
+/** Some checks build again while others load the packages, so that must leave every file alone. */
+async function rebuild() {
+  const files = builtFiles()
   const times = files.map((file) => statSync(file).mtimeMs)
   const built = await tool('scripts/javascript.mjs')
   const rewritten = files.filter((file, index) => statSync(file).mtimeMs !== times[index])

@@ -1,11 +1,11 @@
 import { once, setMaxListeners } from 'node:events'
-import { type IncomingMessage, request as overHttp, STATUS_CODES } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
-import { buffer } from 'node:stream/consumers'
 import { bytesFromText } from '@hearsay/memberlist'
 import type { z } from 'zod'
 import { incompleteHeader } from '../../contract/incomplete-header.ts'
 import { CommandFailure, exitCodes, systemCode, usageFailure } from '../../failure.ts'
+import { request as overHttp, STATUS_CODES } from '../../node-http.ts'
 import { printable } from '../../output/printable.ts'
 import { partsOf } from '../../output/streams.ts'
 
@@ -112,14 +112,15 @@ export class ApiClient {
     throw await this.refused((await this.read(incoming)).toString('utf8'), incoming.statusCode)
   }
 
-  read(incoming: IncomingMessage): Promise<Buffer> {
+  async read(incoming: IncomingMessage): Promise<Buffer> {
     const { timeout } = this.options
     if (!incoming.complete) {
       incoming.setTimeout(timeout, () =>
         incoming.destroy(new Error(`its answer stalled for ${timeout} ms`)),
       )
     }
-    return buffer(incoming).catch(this.unreachable)
+    // Node's `buffer` consumer would copy each page of an export again, through a Blob.
+    return Buffer.concat((await incoming.toArray().catch(this.unreachable)) as Buffer[])
   }
 
   private readonly unreachable = (error: Error): never => {
