@@ -58,6 +58,8 @@ export const httpLimits = {
    * Maximum keys in one export or import request. Processing this many takes a few milliseconds.
    */
   batchKeys: 1_000,
+  /** Maximum keys in a page of an export, if the client asks for large pages. */
+  largePageKeys: 2_500,
   /**
    * An export or import batch ends once it has this size. In an export, a larger value is read with
    * a request of its own.

@@ -84,12 +84,19 @@ test.each([
 test('Export and import move thousands of keys in a few requests, and --prefix applies to every page', {
   tags: 'slow',
 }, async () => {
-  const [from, to] = [await agentWith([...numbered(2_500), 'other']), await agentWith()]
+  const [from, to] = [await agentWith([...numbered(3_500), 'other']), await agentWith()]
   const [source, target] = [await through(from), await through(to)]
   await source.ask(['kv', 'export', from.file, '--prefix', 'k'])
   await target.ask(['kv', 'import', from.file])
-  expect([to.store.stats().keys, to.store.get('other')]).toEqual([2_500, undefined])
+  expect([to.store.stats().keys, to.store.get('other')]).toEqual([3_500, undefined])
   expect(source.calls.length + target.calls.length).toBeLessThan(15)
+  expect(source.calls.filter((url) => url.startsWith('/v1/export'))).toHaveLength(2)
+})
+
+test('A page of GET /v1/export has no more keys than one POST /v1/import takes', async () => {
+  const { call } = await agentWith(numbered(1_001))
+  const lines = (await (await call('GET', '/v1/export')).text()).trimEnd().split('\n')
+  expect(JSON.parse(lines.at(-1)).keys).toBe(1_000)
 })
 
 test("Export and import keep each batch within the API's size limits, even with the largest values and longest keys", {

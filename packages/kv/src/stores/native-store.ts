@@ -98,7 +98,11 @@ export function listPacked(
 ): PackedPage {
   checkPrefix(prefix)
   if (store instanceof NativeStore) return store.packedPage(prefix, after, max)
-  const { entries, next } = store.list({ prefix, after, limit: max })
+  const { entries, next } = store.list({
+    prefix,
+    after,
+    limit: Math.min(max, kvLimits.pageEntries),
+  })
   return { entries: entries.flatMap(({ key }) => store.get(key) ?? []), next }
 }
 

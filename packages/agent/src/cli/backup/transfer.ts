@@ -15,6 +15,7 @@ import {
   kvImportedSchema,
   kvPageEndSchema,
 } from '../../contract/kv-schemas.ts'
+import { largePagesHeader } from '../../contract/large-pages-header.ts'
 import { httpLimits } from '../../contract/limits.ts'
 import { CommandFailure, exitCodes } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
@@ -61,11 +62,12 @@ export async function* readEntries(
     byHeader = 'it has not caught up with the other members'
   }
   const takesMs = httpLimits.exportWaitMs
+  const headers = { [largePagesHeader]: 'true' }
   let after: string | undefined
   try {
     do {
       const path = `/v1/export${queryText({ prefix, after })}`
-      const page = await client.read(await client.open({ path, keepAlive: true, takesMs }))
+      const page = await client.read(await client.open({ path, headers, keepAlive: true, takesMs }))
       const endAt = page.lastIndexOf('\n', -2) + 1
       const end = client.parse(page.subarray(endAt), kvPageEndSchema)
       const { keys, bytes, large, next } = end

@@ -9,6 +9,7 @@ import {
   kvImportedSchema,
   kvImportSchema,
 } from '../../../contract/kv-schemas.ts'
+import { largePagesHeader } from '../../../contract/large-pages-header.ts'
 import { httpLimits } from '../../../contract/limits.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
 import { explainLack } from '../../lifecycle/lack.ts'
@@ -21,6 +22,7 @@ import { checkNotLeaving } from './kv-routes.ts'
 import { checkMapWrite } from './map-guard.ts'
 
 const contentType = 'application/x-ndjson'
+const { batchBytes, batchKeys, largePageKeys } = httpLimits
 
 /**
  * Routes that transfer a batch of keys, for `hearsay kv export` and `import`. A backup is a series
@@ -32,12 +34,18 @@ export function backupRoutes(agent: AgentServices): Route[] {
       call: 'GET /v1/export',
       summary: 'A page of keys on this member, with their values',
       query: kvExportQuery,
+      headers: {
+        'Hearsay-Large-Pages': `With \`true\`, a page has up to ${largePageKeys} keys instead of ${batchKeys}, which is the most that one import takes`,
+      },
       answer: {
         description:
           'A line for each key, as `hearsay kv export` writes it. A last line has their number (`keys`) and the `bytes` of their values. If there are more keys, give its `next` as `after`. If it has `large`, the value of that `key` did not fit: read the key. `incomplete` says why this member may lack keys, or is false, and `remedy` may say what to do. `copyOf` is set if it runs alone on a copied data directory',
         contentType,
       },
-      handle: ({ query }) => exportPage(agent, query.prefix ?? '', query.after),
+      handle: ({ client, query }) => {
+        const maxKeys = client.header(largePagesHeader) === 'true' ? largePageKeys : batchKeys
+        return exportPage(agent, query.prefix ?? '', query.after, maxKeys)
+      },
     }),
     route({
       call: 'POST /v1/import',
@@ -53,12 +61,12 @@ async function exportPage(
   agent: AgentServices,
   prefix: string,
   after: string | undefined,
+  maxKeys: number,
 ): Promise<Reply> {
   const { completeness, leaving, store } = agent
   const reason =
     after === undefined ? await completeness.reasonAfterWaiting(leaving) : completeness.reason
-  const { batchKeys, batchBytes } = httpLimits
-  const page = listPacked(store, prefix, after, batchKeys)
+  const page = listPacked(store, prefix, after, maxKeys)
   const end: KvPageEndJson = {
     keys: 0,
     bytes: 0,
