@@ -30,6 +30,7 @@ const published = [
   'agent-costs',
   'store',
   'store-runs',
+  'store-backup',
   'store-pauses',
   'old-snapshot',
 ]

@@ -1,7 +1,6 @@
 // The key/value store over HTTP, beside the Go example, etcd and a bare handler of node:http.
 //   npm run bench -- store
-//   npm run bench -- store --turns 3 --keys 1000 --backup 100000
-import { backupTable } from './store/backup.ts'
+//   npm run bench -- store --turns 3 --keys 1000
 import { CONNECTIONS, calls, VALUE } from './store/calls.ts'
 import { answersPer, type Load, runTurn, type Turn } from './store/load.ts'
 import { startBare, startEtcd, startGoExample, startHearsay } from './store/servers.ts'
@@ -19,7 +18,6 @@ const flags = readFlags(TITLE, {
   warmup: [10, 'seconds for which each row warms up'],
   turns: [8, 'turns of one second for each row'],
   keys: [5_000, 'keys at first; then ten times as many'],
-  backup: [1_000_000, 'keys to back up, restore and restart with; first a tenth as many'],
 })
 
 type Measured = (load: Load) => Turn[]
@@ -48,7 +46,6 @@ const report = new Report(TITLE, flags, {
   rates: `means of ${flags.turns} turns of 1 s, after ${flags.warmup} s to warm up each row; the CPU time is that of all members`,
   latency: `medians over those turns, and over ${LONE_TURNS} turns with one connection`,
   spread: `${LONE_WRITES} writes, one at a time; after each answer, the other members are read until they have the value`,
-  backup: `one run on one member with a data directory. The CPU time is that of the server and the command together. A restore ends with a running server, and a restart follows a kill. The peak is the resident memory, including mapped files. The newcomer has no data directory`,
 })
 
 const [memory, disk] = [await startHearsay(), await startHearsay(folder)]
@@ -110,10 +107,4 @@ report.plainTable(
 )
 
 for (const server of [memory, disk, etcd, bare]) await server.stop()
-const [head, rows] = await backupTable(folder, [Math.ceil(flags.backup / 10), flags.backup])
-report.plainTable(head, rows)
-for (const [place, name] of ['backup', 'restore'].entries()) {
-  const [ours, theirs] = rows[place].slice(-2).map(Number)
-  report.keep(`${name} of ${flags.backup}`, { ours, etcd: theirs })
-}
 report.finish()

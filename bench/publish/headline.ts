@@ -41,7 +41,7 @@ const headlines: readonly Headline[] = [
     zh: '存储：预热后每 CPU 秒写入两块磁盘的次数',
   },
   {
-    benchmark: 'store',
+    benchmark: 'store-backup',
     id: 'backup of 1000000',
     unit: 's',
     en: 'CPU time to back up a million keys',

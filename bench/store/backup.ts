@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { freePort } from '../support/peers.mjs'
-import { progress, whole } from '../support/report.mjs'
+import { median, progress, whole } from '../support/report.mjs'
 import { type Call, calls, hasValue, keyOf, send, VALUE } from './calls.ts'
 import {
   agentWith,
@@ -27,6 +27,7 @@ interface Contender extends Program {
   restore(file: string, directory: string): Promise<number>
 }
 
+export const BACKUPS = 3
 const BATCH_KEYS = 1_000
 const url = (port: number): string => `http://127.0.0.1:${port}`
 const base64 = btoa(VALUE)
@@ -106,9 +107,15 @@ async function measure(contender: Contender, folder: string, keys: number): Prom
       contender.fill(Array.from({ length }, (_, place) => keyOf('k', from + place))),
     )
   }
-  const before = cpuOf(source) + commandsCpu
-  await contender.backUp(source, file)
-  const backup = (await stop(source)) + commandsCpu - before
+  const backups: number[] = []
+  while (backups.length < BACKUPS) {
+    rmSync(file, { force: true })
+    const before = cpuOf(source) + commandsCpu
+    await contender.backUp(source, file)
+    backups.push(cpuOf(source) + commandsCpu - before)
+  }
+  await stop(source)
+  const backup = median(backups)
   const beforeRestore = commandsCpu
   const restore = (await contender.restore(file, restored)) + commandsCpu - beforeRestore
   const again = await started(contender, restored)
