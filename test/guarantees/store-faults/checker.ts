@@ -39,6 +39,8 @@ export const EXCUSES = {
     "a clock is set back before its member has read a new peer's, so it forgets an expired version",
   'new history': 'a member whose clock was wrong has forgotten a deletion',
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
+  'earlier doubt':
+    'a member that still doubts a peer because of another key misses a deletion, and keeps the key',
   'no witness':
     'a doubted key is kept, when all members that had its deletion have lost their data',
   'earlier value':
@@ -81,6 +83,8 @@ interface Written {
   readonly after: string
   /** Whether its member's clock was over a day behind, and nobody could show that. */
   readonly isFromSlowClock: boolean
+  /** The members that suspected a peer of having lost keys when this write was made. */
+  readonly doubters: readonly string[]
   /** Whether it was acknowledged, or has reached another process. Until then it may be undone. */
   isInEffect: boolean
   isRefused: boolean
@@ -188,6 +192,7 @@ export class Checker {
         '',
       ),
       isFromSlowClock: isBehindAlone && member.clockAheadMs < -DAY_MS,
+      doubters: this.members.filter(doubtsPeer).map((each) => each.name),
       isInEffect: false,
       isRefused: false,
     }
@@ -420,7 +425,8 @@ export class Checker {
       if (hasValue && sightings.get(held)?.goneAt !== undefined && !this.isExpired(held)) {
         const replaced =
           before?.endsWith('+') === true ? this.byVersion.get(key + before.slice(0, -1)) : undefined
-        this.judgeReturn(member, held, version !== held.version, replaced)
+        const rewriter = version === held.version ? undefined : write.origin.name
+        this.judgeReturn(member, held, rewriter, replaced)
         sightings.delete(held)
       }
       if (hasValue || held.value === undefined || this.isExpired(held))
@@ -468,10 +474,11 @@ export class Checker {
   private judgeReturn(
     member: Member,
     written: Written,
-    isRewritten: boolean,
+    rewriter: string | undefined,
     replaced: Written | undefined,
   ): void {
     const sighting = this.accountOf(member).of(written.key).get(written)
+    const isRewritten = rewriter !== undefined
     if (sighting?.isDoubted === true || member.clockAheadMs !== 0)
       this.excuse(member, 'new history')
     else if (replaced !== undefined && this.hidesDeletion(replaced, written))
@@ -480,6 +487,8 @@ export class Checker {
     else if (isRewritten && this.isAnyOvertaken(written)) this.excuse(member, 'deletion first')
     else if (isRewritten && !this.hasWitness(written)) this.excuse(member, 'no witness')
     else if (this.isBeyondHistory(written)) this.excuse(member, 'many origins')
+    else if (isRewritten && this.hadEarlierDoubt(rewriter, written))
+      this.excuse(member, 'earlier doubt')
     else this.reportAt(member, 'returned', `has ${written.name} again, which it saw go`)
   }
 
@@ -522,6 +531,22 @@ export class Checker {
     )
   }
 
+  /**
+   * Whether the rewriter was in doubt before the value was deleted, and the tombstone has expired.
+   * The doubt needs a cause: an earlier value of another key, whose deletion came first.
+   */
+  private hadEarlierDoubt(rewriter: string, { key, version }: Written): boolean {
+    const all = [...this.byVersion.values()]
+    const index = all.findIndex((each) => each.key === key && each.version > version)
+    if (index < 0) return false
+    const { doubters, stampMs } = all[index]
+    return (
+      doubters.includes(rewriter) &&
+      this.world.trueTime >= stampMs + DAY_MS &&
+      all.slice(0, index).some((each) => each.key !== key && each.isOvertaken === true)
+    )
+  }
+
   private hasWitness({ key, version }: Written): boolean {
     return this.members.some((member) =>
       [...this.accountOf(member).of(key).keys()].some((later) => later.version > version),
@@ -559,6 +584,11 @@ export class Checker {
     member.log(`is EXCUSED: ${excuse}`)
     this.excuses.add(excuse)
   }
+}
+
+function doubtsPeer({ process }: Member): boolean {
+  const peers = process?.driver?.replica.peers
+  return peers !== undefined && listPeers(peers).some((each) => each.doubtedSince !== undefined)
 }
 
 const versions = new WeakMap<Write, string>()

@@ -7,11 +7,12 @@ const [a, b, c] = [0, 1, 2]
 const heal: Step = { do: 'heal' }
 const wait = (ms = 3_000): Step => ({ do: 'wait', ms })
 const skip = (ms = 2 * DAY_MS): Step[] => [wait(), { do: 'skip', ms }, wait()]
+const skipAtOnce: Step = { do: 'skip', ms: 2 * DAY_MS }
 const stop = (member: number): Step => ({ do: 'stop', member, how: 'kill' })
 const cut = (member: number, ...from: number[]): Step => ({ do: 'cut', member, from })
 const clock = (member: number, aheadMs: number): Step => ({ do: 'clock', member, aheadMs })
 const limit = (member: number, bytes = 1e9): Step => ({ do: 'limit', member, tombstones: 0, bytes })
-const remove = (member: number): Step => ({ do: 'write', member, writes: [{ key: 'k0' }] })
+const remove = (member: number, key = 'k0'): Step => ({ do: 'write', member, writes: [{ key }] })
 
 function put(member: number, key = 'k0', ttlMs?: number): Step {
   return { do: 'write', member, writes: [{ key, bytes: 8, ...(ttlMs !== undefined && { ttlMs }) }] }
@@ -44,6 +45,11 @@ const evict = [stop(b), remove(a), limit(a), ...skip(3 * HOUR_MS), put(a, 'k1'),
 const stampInFuture = [clock(a, 365 * DAY_MS), put(a), wait()]
 const expireFutureStamp = [...stampInFuture, stop(a), put(b, 'k0', 2_000), wait()]
 const deploy = [stop(a), ...start(a), put(a, 'k1'), wait(600)]
+const missDeletion: Step[] = [
+  { do: 'lose', share: 1, ms: 4_000 },
+  remove(a, 'k1'),
+  ...skip(40 * DAY_MS),
+]
 
 /** A newcomer gets the history of a full member, and then the deleted value from a stale one. */
 function staleCopy(version: Version, versions: Plan['versions'] = version): Plan {
@@ -65,6 +71,9 @@ export const GUARDED: Readonly<Record<string, Plan>> = {
     { do: 'stop', member: b, how: 'kill', at: { event: 'message', count: 10 }, back: empty },
     start(c), wait(20_000),
   ], { ...three, keys: 20, isInSmallParts: true }),
+  'a member that doubts no peer misses a deletion just before 40 days pass': plan([
+    put(a, 'k1'), wait(), missDeletion,
+  ]),
   'a member without room misses an overwrite and a new key': plan([
     limit(b, 0), put(b, 'k1'), cut(b, a), put(a), put(a, 'k2'), wait(),
   ]),
@@ -111,6 +120,11 @@ export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
     cut(c, a, b), put(a), wait(50), stop(b),
     heal, remove(c), wait(20), cut(a, b, c), skip(), start(b), wait(20_000),
   ], three),
+  // A value and its deletion cross on the way, and arrive when the tombstone has expired.
+  'earlier doubt': plan([
+    put(a, 'k1'), wait(), put(a), wait(20), remove(b), skipAtOnce, skipAtOnce,
+    wait(15_000), put(a), wait(120_000), missDeletion,
+  ], { delayMs: 500 }),
   'no witness': plan([
     stop(a), stop(b), remove(c), put(c, 'k1'), skip(),
     limit(a, 0), start(a), wait(60_000), stop(c),
