@@ -20,6 +20,7 @@ import { drawPlan } from './draw-plan.ts'
 import { EXCUSES } from './excuse-names.ts'
 import { Fleet } from './fleet.ts'
 import keptPlans from './kept-plans.json' with { type: 'json' }
+import { plainPlan as plan } from './plain-plan.ts'
 import type { Plan } from './plan.ts'
 import { runSeed } from './run.ts'
 import usualExcuses from './usual-excuses.json' with { type: 'json' }
@@ -27,22 +28,6 @@ import usualExcuses from './usual-excuses.json' with { type: 'json' }
 afterEach(() => {
   vi.restoreAllMocks()
 })
-
-const plan = {
-  size: 3,
-  most: 3,
-  minimum: 1,
-  hasCoordinator: false,
-  leasesMs: [6_000],
-  roundTripMs: 0,
-  dnsLagMs: 0,
-  dnsOutageMs: 0,
-  hasKey: false,
-  hasWrongClocks: false,
-  keeps: 'nothing',
-  checkers: Object.keys(checkers),
-  episodes: [{ faults: [] }],
-}
 
 /** Breaks each feature in the way that its checker should notice. */
 function sabotage(cluster) {
@@ -177,6 +162,19 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       leasesMs: [12000],
       checkers: ['singleton', 'locks', 'health'],
       episodes: [{ change: 'surge deploy', faults: ['long steps'] }],
+    },
+    holderWakingAfterRecovery: {
+      seed: 1,
+      size: 1,
+      leasesMs: [30_000],
+      checkers: ['singleton', 'recovery'],
+      episodes: [{ situation: 'holder blocks through a recovery', faults: [] }],
+    },
+    lockHeldWhileFetching: {
+      seed: 1,
+      leasesMs: [30_000],
+      checkers: ['locks'],
+      episodes: [{ situation: 'waiter misses writes in long steps', faults: [] }],
     },
     objectAfterTotalLoss: {
       seed: 2,

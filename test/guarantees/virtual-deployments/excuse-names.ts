@@ -2,6 +2,8 @@
 export const EXCUSES = {
   holdersInSplit: 'a long split has a holder on each side',
   holderPaused: 'a holder is paused beyond its lease, and aborted when it wakes',
+  holderWakingAfterRecovery:
+    'a holder blocks through a recovery of the vote, and wakes before its long lease has run out',
   holderEndingInFault: 'a lease moves during a fault, while its aborted work is still ending',
   removalUnrecorded:
     'a coordinator returns after an unrecorded removal, and a newcomer decides before it meets a voter',
@@ -27,6 +29,8 @@ export const EXCUSES = {
 
   slowWithTooFew: 'a decision is slow while a change leaves too few processes',
   slowInFault: 'a decision is slow in a fault for which no time is promised',
+  lockHeldWhileFetching:
+    'a lock stays unused while its holder, which works in steps of 10 s or more, fetches writes to maps',
   failoverInFaults: 'a singleton moves late because faults overlap',
   crashLoopChosen: 'a singleton returns to a crash loop, in a fault or for lack of others',
   overtakenInChange: 'a waiter is overtaken while processes start or end',

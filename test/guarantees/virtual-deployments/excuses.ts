@@ -1,6 +1,6 @@
 import { EXCUSES, type Excuse } from './excuse-names.ts'
 import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
-import { isFirewalled, isRefusing, type Outage, Outages } from './outages.ts'
+import { isFirewalled, isRefusing, type Outage, Outages, STUCK_MS } from './outages.ts'
 import { UnrecordedRemovals } from './unrecorded-removals.ts'
 
 const RECOVERY_WARNING = 'A majority of the acceptors was lost'
@@ -8,6 +8,9 @@ const HAND_OVER_WARNING = 'This process leaves with claims'
 const ALONE_WARNING = 'so this process goes on alone'
 /** A recovery collects claims for about this long, and a winner may end meanwhile. */
 const COLLECT_MS = 3_000
+/** A holder that wakes learns of a recovery within this time and these round trips. */
+const WAKING_MS = 2_000
+const WAKING_ROUND_TRIPS = 10
 
 /** Something that a process won or wrote. */
 export interface Deed {
@@ -107,16 +110,31 @@ export class Excuses {
 
   /** The excuse that lets both hold one lease now. */
   forHolders(one: Tenure, other: Tenure): Excuse | undefined {
+    if (areStrict(one.replica, other.replica)) return undefined
     const isBlind = ({ replica, grantedAt }: Tenure, beside: Tenure): boolean =>
       this.removals.holdsBlindly(replica, beside.replica, grantedAt)
     if (isBlind(one, other) || isBlind(other, one)) return 'removalUnrecorded'
-    return this.forHoldersApart(one.replica, other.replica)
+    const isWaking = this.wakesBeside(one, other) || this.wakesBeside(other, one)
+    const apart = this.forHoldersApart(one.replica, other.replica)
+    return apart ?? (isWaking ? 'holderWakingAfterRecovery' : undefined)
+  }
+
+  /** Whether the first holder has just woken from a block, in which a recovery made room for the next. */
+  private wakesBeside({ replica, grantedAt }: Tenure, next: Tenure): boolean {
+    const { plan, now } = this.fleet
+    if (plan.minimum > 1 || replica.hasCoordinator || next.replica.hasCoordinator) return false
+    const { from, until } = replica.stall
+    const learnsAt = until + WAKING_MS + WAKING_ROUND_TRIPS * plan.roundTripMs
+    if (grantedAt > from || now > Math.min(learnsAt, from + replica.leaseMs)) return false
+    return this.recoveries.some(
+      ({ at }) => at >= from + STUCK_MS && at <= Math.min(until, next.grantedAt),
+    )
   }
 
   private forHoldersApart(one: Replica, other: Replica): Excuse | undefined {
     const { plan, now, replicas } = this.fleet
     const { open } = this.outages
-    if (areStrict(one, other) || plan.minimum > 1 || open === undefined) return undefined
+    if (plan.minimum > 1 || open === undefined) return undefined
     const { cut } = open
     // A newcomer that reaches both sides may have joined either.
     const hasJoinedOtherSide = (newcomer: Replica, holder: Replica): boolean =>

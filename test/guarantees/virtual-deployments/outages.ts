@@ -5,7 +5,7 @@ export const TICK_MS = 250
 /** `bootstrapTimeoutMs` on the fastest clock. */
 const BOOTSTRAP_MS = 59_000
 /** A process that is stuck for 10 s counts as lost, here on the fastest clock. */
-const STUCK_MS = 9_800
+export const STUCK_MS = 9_800
 /** An outage that is shorter excuses nothing, even if a process has been declared failed. */
 const SPLIT_MS = 5_000
 

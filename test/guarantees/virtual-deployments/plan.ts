@@ -4,6 +4,8 @@ export const DEFAULT_LEASE_MS = 6_000
 export interface Episode {
   readonly change?: string
   readonly faults: readonly string[]
+  /** One of `situations.ts`, for a pinned plan. */
+  readonly situation?: string
 }
 
 /** What a seed decides before anything runs. */

@@ -10,6 +10,7 @@ import { injectFault } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import { TICK_MS } from './outages.ts'
 import type { Episode, Plan } from './plan.ts'
+import { situations } from './situations.ts'
 
 /** The load goes on for this long after an episode, while the cluster recovers. */
 const AFTERMATH_MS = 4_000
@@ -93,7 +94,7 @@ class Run {
 
   private async play(episode: Episode): Promise<void> {
     const { fleet } = this
-    const { change, faults } = episode
+    const { change, faults, situation } = episode
     const { world, draws } = fleet
     fleet.episode = episode
     fleet.isUnderLoad = true
@@ -102,6 +103,7 @@ class Run {
     const parts = faults.map((fault) => () => injectFault(fleet, fault))
     if (change !== undefined)
       parts.push(() => ({ ...changes, ...coordinatorChanges, ...hostChanges })[change](fleet))
+    if (situation !== undefined) parts.push(() => situations[situation](fleet))
     if (parts.length === 0) parts.push(() => world.advance(CALM_MS))
     const playing: Promise<void>[] = []
     for (const part of draws.sample(parts, parts.length)) {
@@ -136,7 +138,7 @@ class Run {
 }
 
 function describe({ plan, episode, convergedAt, usesCoordinator }: Fleet): string {
-  const parts = [...(episode.change === undefined ? [] : [episode.change]), ...episode.faults]
+  const parts = [episode.change ?? [], episode.situation ?? [], episode.faults].flat()
   return [
     parts.join(' + ') || (convergedAt === 0 ? 'cold start' : 'calm'),
     `size ${plan.size}`,

@@ -43,7 +43,12 @@ export const stalls: Readonly<Record<string, Inject>> = {
   },
 }
 
-function stepTogether(fleet: Fleet, victims: Replica[], stepMs: number, forMs: number): undefined {
+export function stepTogether(
+  fleet: Fleet,
+  victims: Replica[],
+  stepMs: number,
+  forMs: number,
+): undefined {
   fleet.log('', `steps of ${stepMs} ms: ${ids(victims)}`)
   fleet.troubles.push({ kind: 'steps', victims, stepMs })
   for (const victim of victims) void workInSteps(fleet, victim, stepMs, fleet.now + forMs)

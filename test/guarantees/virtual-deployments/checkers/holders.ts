@@ -120,15 +120,19 @@ export class Holders {
     }
   }
 
-  /** The replica has wanted the lease since that time. */
-  checkVacancy(replica: Replica, since: number): void {
-    const { fleet, fail } = this.context
+  /**
+   * The replica has wanted the lease since that time.
+   * @param findExcuse names the reason if a process has the lease, but cannot begin its work
+   */
+  checkVacancy(replica: Replica, since: number, findExcuse?: () => Excuse | undefined): void {
+    const { fleet, excuses, fail } = this.context
     if ([...this.holders].some((each) => isAlive(each.replica))) this.heldAt = fleet.now
     const vacantMs = fleet.now - Math.max(since, this.heldAt, fleet.convergedAt)
     // A process that blocks while its grant is on the way has the lease without knowing it.
     const limitMs = longestWaitMs(fleet, replica) + fleet.extraLeaseMs
     if (vacantMs <= limitMs || fleet.convergedAt === 0) return
-    fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
+    if (excuses.use(findExcuse?.())) this.heldAt = fleet.now
+    else fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
   }
 
   private noteExit(replica: Replica): void {

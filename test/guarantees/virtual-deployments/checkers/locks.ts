@@ -1,9 +1,13 @@
 import type { Lease } from '../../../../packages/toolkit/src/index.ts'
-import { ids, type Replica } from '../fleet.ts'
+import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
+import type { Excuse } from '../excuse-names.ts'
+import { type Fleet, ids, type Replica } from '../fleet.ts'
+import { STUCK_MS } from '../outages.ts'
 import type { Plan } from '../plan.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 import { Holders } from './holders.ts'
 
+const NAME = 'invoice'
 /** Calls that are closer together than this and two round trips may arrive in either order. */
 const SAME_TIME_MS = 20
 /** A link has the data of two round trips and this time in flight, give or take a few packets. */
@@ -14,6 +18,13 @@ const FEW_PACKETS_BYTES = 4_096
 function queueingMs({ line, roundTripMs }: Plan): number {
   if (line === undefined) return 0
   return line.queueMs + 2 * roundTripMs + IN_FLIGHT_MS + (8 * FEW_PACKETS_BYTES) / line.kbitPerPeer
+}
+
+export function excuseForVacancy({ onlyBlocked, troubles }: Fleet): Excuse | undefined {
+  if (onlyBlocked === undefined || (troubles[0].stepMs ?? 0) < STUCK_MS) return undefined
+  const { leases } = onlyBlocked.process.node.use(Leasing)
+  const isHolder = [...leases.held].some(({ held }) => held.name.endsWith(NAME))
+  return isHolder && leases.isBehind ? 'lockHeldWhileFetching' : undefined
 }
 
 /** One process holds a lock at a time, no waiter starves, and without faults none is overtaken. */
@@ -46,7 +57,7 @@ export function locks(context: Context): Checker {
     busy.add(replica)
     waiting.set(replica, askedAt)
     await replica.cluster
-      .lock('invoice', (lease) => {
+      .lock(NAME, (lease) => {
         waiting.delete(replica)
         checkOrder(replica, askedAt)
         return holders.hold(replica, lease, durationMs)
@@ -81,7 +92,8 @@ export function locks(context: Context): Checker {
       const { lockedAt, copyingAt } = fleet.bulk
       for (const [each, at] of waiting) {
         const since = Math.max(at, lockedAt, copyingAt.get(each.id) ?? at)
-        if (each.state === 'running') holders.checkVacancy(each, since)
+        if (each.state === 'running')
+          holders.checkVacancy(each, since, () => excuseForVacancy(fleet))
       }
     },
     unsettled: () => {

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest'
+import { excuseForVacancy } from './checkers/locks.ts'
+import { Excuses } from './excuses.ts'
+import { plainPlan } from './plain-plan.ts'
+
+describe('a second holder beside one that wakes from a block', () => {
+  function excuseOf({
+    minimum = 1,
+    coordinators = [false, false],
+    leaseMs = 30_000,
+    grantedAt = 0,
+    recoveredAt = 12_000,
+    nextGrantedAt = 13_000,
+    now = 21_000,
+  }) {
+    const excuses = new Excuses({
+      plan: { ...plainPlan, minimum },
+      now,
+      replicas: [],
+      on: () => undefined,
+    })
+    excuses.recoveries.push({ at: recoveredAt })
+    const stalls = [
+      { from: 1_000, until: 21_000 },
+      { from: 0, until: 0 },
+    ]
+    const [blocked, next] = stalls.map((stall, index) => ({
+      stall,
+      leaseMs,
+      hasCoordinator: coordinators[index],
+    }))
+    return excuses.forHolders(
+      { replica: blocked, grantedAt },
+      { replica: next, grantedAt: nextGrantedAt },
+    )
+  }
+
+  it('is excused if the vote has recovered during the block', () => {
+    expect(excuseOf({})).toBe('holderWakingAfterRecovery')
+  })
+
+  it.for([
+    ['both use a coordinator', { coordinators: [true, true] }],
+    ['the blocked holder uses a coordinator', { coordinators: [true, false] }],
+    ['the second holder uses a coordinator', { coordinators: [false, true] }],
+    ['`minimum` is set', { minimum: 2 }],
+    ['the first lease has run out', { leaseMs: 12_000 }],
+    ['the first lease was granted after the block', { grantedAt: 21_000 }],
+    ['the recovery came less than 10 s into the block', { recoveredAt: 9_000 }],
+    [
+      'the recovery came after the block',
+      { recoveredAt: 21_500, nextGrantedAt: 22_000, now: 22_000 },
+    ],
+    ['the second lease was granted before the recovery', { nextGrantedAt: 11_000 }],
+    ['the first holder has been awake for 3 s', { now: 24_000 }],
+  ])('is not excused if %s', ([, difference]) => {
+    expect(excuseOf(difference)).toBeUndefined()
+  })
+})
+
+describe('an unused lock beside a process that works in steps', () => {
+  function excuseOf({ stepMs = 12_000, name = 'lock:invoice', isBehind = true }) {
+    const node = { use: () => ({ leases: { held: [{ held: { name } }], isBehind } }) }
+    return excuseForVacancy({ onlyBlocked: { process: { node } }, troubles: [{ stepMs }] })
+  }
+
+  it('is excused while that process has the lock and fetches writes', () => {
+    expect(excuseOf({})).toBe('lockHeldWhileFetching')
+  })
+
+  it.for([
+    ['the steps take less than 10 s', { stepMs: 9_500 }],
+    ['the process holds only another lock', { name: 'lock:batch' }],
+    ['the process has nothing to fetch', { isBehind: false }],
+  ])('is not excused if %s', ([, difference]) => {
+    expect(excuseOf(difference)).toBeUndefined()
+  })
+})
