@@ -97,7 +97,7 @@ export class Cluster implements AsyncDisposable {
    * @throws HearsayError ERR_CONFIG, ERR_CLOSED
    */
   overview(options?: OverviewOptions): Promise<Overview> {
-    return this.node.use(Inspector).overviews.read(options)
+    return this.node.lateCalls.paced(this.node.use(Inspector).overviews.read(options))
   }
 
   /** Says whether this process is ready for traffic, and what is wrong if it is not healthy. */
@@ -145,7 +145,7 @@ export class Cluster implements AsyncDisposable {
    * @throws HearsayError ERR_CONFIG, ERR_TIMEOUT, ERR_CLOSED
    */
   ready(wanted: ReadyOptions): Promise<void> {
-    return untilReady(this.node, wanted)
+    return this.node.lateCalls.paced(untilReady(this.node, wanted))
   }
 
   /** Returns a publish/subscribe topic. The same name returns the same object. */
@@ -180,7 +180,7 @@ export class Cluster implements AsyncDisposable {
     options?: AskOptions,
   ): Promise<Awaited<ReturnType<Asked>>>
   ask(to: Target, name: string, data?: unknown, options?: AskOptions): Promise<unknown> {
-    return this.node.use(Handlers).ask(to, name, data, options)
+    return this.node.lateCalls.paced(this.node.use(Handlers).ask(to, name, data, options))
   }
 
   /**
@@ -253,7 +253,8 @@ export class Cluster implements AsyncDisposable {
     options: LockOptions,
   ): Promise<Awaited<Result> | undefined>
   lock(name: string, work: (lease: Lease) => unknown, options?: LockOptions): Promise<unknown> {
-    const lock = (): Promise<unknown> => this.node.use(Leasing).locks.lock(name, work, options)
+    const lock = (): Promise<unknown> =>
+      this.node.lateCalls.paced(this.node.use(Leasing).locks.lock(name, work, options))
     if (!channels.lock.hasSubscribers) return lock()
     return trace(channels.lock, { member: this.self.name, name }, lock)
   }

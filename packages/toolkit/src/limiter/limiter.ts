@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
+import type { LateCalls } from '../node/lifecycle/late-calls.ts'
 import {
   type Counted,
   type Operation,
@@ -43,6 +44,7 @@ export interface LimiterHost {
    */
   readonly refusals: Refusals
   readonly reserves: Reserves
+  readonly lateCalls: LateCalls
   /** @throws HearsayError ERR_CLOSED */
   checkOpen(): void
   /**
@@ -111,11 +113,12 @@ export class Limiter {
    * above the limit; ERR_CLOSED
    */
   take(key: string, cost = 1): Promise<Taken> {
-    return new Promise((resolve) => {
+    const taking = new Promise<Taken>((resolve) => {
       this.check(key, cost)
       this.host.checkOpen()
       this.decide(this.takeOf(key, 'add', cost, this.options.limit), resolve, true)
     })
+    return this.host.lateCalls.paced(taking)
   }
 
   /**
@@ -127,9 +130,12 @@ export class Limiter {
     const { limit } = this.options
     const cost = Math.min(1, limit)
     this.check(key, cost)
-    this.host.checkOpen()
     const take = this.takeOf(key, 'add', 0, limit)
-    const counted = await new Promise<Counted>((resolve) => this.read(take, resolve))
+    const reading = new Promise<Counted>((resolve) => {
+      this.host.checkOpen()
+      this.read(take, resolve)
+    })
+    const counted = await this.host.lateCalls.paced(reading)
     const count = Math.max(0, counted.count - this.host.reserves.left(take.key))
     return takenOf(count + cost <= limit, Math.max(0, limit - count), counted.resetAfterMs)
   }
@@ -164,20 +170,30 @@ export class Limiter {
    * library compares the count with its own limit.
    */
   count(key: string, operation: Operation, cost: number, hostLimit?: number): Promise<Counted> {
-    return new Promise((resolve) => {
+    const counting = new Promise<Counted>((resolve) => {
       this.host.checkOpen()
       this.host.count(
         this.takeOf(key, operation, cost, Number.POSITIVE_INFINITY, hostLimit),
         resolve,
       )
     })
+    return this.host.lateCalls.paced(counting)
   }
 
   /**
    * @internal Like `count`, but tries to spend from this process's reserve instead of asking the
    * key's owner. Reserves are only used if the adapter passes its library's `limit`.
    */
-  async countInexactly(
+  countInexactly(
+    key: string,
+    operation: Operation,
+    cost: number,
+    limit: number | undefined,
+  ): Promise<Counted> {
+    return this.host.lateCalls.paced(this.spendOrCount(key, operation, cost, limit))
+  }
+
+  private async spendOrCount(
     key: string,
     operation: Operation,
     cost: number,

@@ -90,6 +90,7 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
       totals: this.totals,
       refusals: new Refusals(clock),
       reserves: new Reserves(clock, share),
+      lateCalls: node.lateCalls,
       checkOpen: () => node.checkOpen('it cannot count a rate limit'),
       count: (take, done) => this.count(take, done),
       countAndReserve: (take, limit, done) => this.countAndReserve(take, limit, done),

@@ -196,7 +196,10 @@ export class Maps implements Feature {
       logger: this.node.logger,
       slices: this.node.slices,
       write: (key, value, options) =>
-        this.writer?.write(name, prefix + key, value, options) ?? Promise.reject(closedError(name)),
+        this.node.lateCalls.paced(
+          this.writer?.write(name, prefix + key, value, options) ??
+            Promise.reject(closedError(name)),
+        ),
       used: () => this.opened.keep(prefix, map),
       failed: (error) =>
         this.node.failed(`A listener of the map "${name}"`, error, { kind: 'map', name }),

@@ -53,8 +53,8 @@ export interface Feature {
    */
   disconnect?(clients: Clients): Promise<boolean>
   /**
-   * Called when the process leaves the cluster, after all handovers. The feature rejects new work,
-   * and waits for work in progress.
+   * Called before the process leaves the cluster or exits, after all handovers and the last jobs
+   * (see `lifecycle/running-work.ts`). The feature waits for what it still has in progress.
    */
   completeWork?(deadline: number): unknown
   /**

@@ -16,6 +16,7 @@ import { Failures, type Source } from './failures.ts'
 import type { Clients, Feature } from './feature.ts'
 import { type Health, HealthChanges, healthOf, type Phase } from './health.ts'
 import { KeepAlive } from './lifecycle/keep-alive.ts'
+import { LateCalls } from './lifecycle/late-calls.ts'
 import { Leaving } from './lifecycle/leaving.ts'
 import { Shutdown } from './lifecycle/shutdown.ts'
 import { Lag } from './load/lag.ts'
@@ -88,6 +89,7 @@ export class ClusterNode {
   readonly keepAlive: KeepAlive
   readonly lag: Lag
   readonly leaving: Leaving
+  readonly lateCalls: LateCalls
   readonly memory: Memory
   readonly slices: Slices
   readonly membership: Membership
@@ -149,6 +151,9 @@ export class ClusterNode {
     this.keepAlive = new KeepAlive((activity) => runtime.setActivity(activity), options.isTest)
     this.lag = new Lag(clock, (durationMs) => this.slices.blocked(durationMs))
     this.leaving = new Leaving(clock, this.logger)
+    this.lateCalls = new LateCalls(
+      runtime.afterEvenIfEnded ?? ((delayMs, task) => clock.after(delayMs, task, true)),
+    )
     this.memory = new Memory(runtime.heapBytes, clock, this.logger)
     this.slices = new Slices(clock, runtime.afterPromises)
     this.changed = new Condition(clock)
@@ -361,6 +366,7 @@ export class ClusterNode {
    */
   beginLeaving(): void {
     this.keepAlive.ending()
+    this.lateCalls.isLeaving = true
     this.setPhase('leaving')
   }
 

@@ -130,7 +130,7 @@ export class ObjectRouter implements Feature {
     timeoutMs: number,
     headers?: string,
   ): Promise<unknown> {
-    return new Promise((resolve, reject) => {
+    const calling = new Promise((resolve, reject) => {
       const { node, counts, routes } = this
       const { isNested, current: task } = this.tasks
       const { form, data } = this.encode(request, task?.origin)
@@ -168,6 +168,7 @@ export class ObjectRouter implements Feature {
       if (entry === undefined) this.wait(route, call)
       else this.send(route, entry, call, timeoutMs)
     })
+    return this.node.lateCalls.paced(calling)
   }
 
   handOver(_deadline: number, graceMs: number): Promise<unknown> {

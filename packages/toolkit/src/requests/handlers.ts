@@ -47,7 +47,10 @@ export class Handlers implements Feature {
       }
       return trace(channels.handle, context, () => handler(data, caller))
     }
-    const remove = node.requests.handle(name, anything as Check<Data>, counted, { isSliced: true })
+    const { work } = node.leaving
+    const tracked: Handler<Data, Result> = (data, caller) =>
+      work.runHandler(() => counted(data, caller))
+    const remove = node.requests.handle(name, anything as Check<Data>, tracked, { isSliced: true })
     names.add(name)
     node.state.set(HANDLES + name, true)
     return node.keepAlive.until(() => {

@@ -104,7 +104,6 @@ export function watchProcessEnd(
   const stopWatching = nextOwnsExit() ? watchRequests(shutdown.servers.connections) : undefined
   return () => {
     stopWatching?.()
-    if (ending !== undefined) surviveLateCalls(shutdown)
     unwatch(node)
   }
 }
@@ -134,13 +133,18 @@ function unwatch(node: LeavingNode): void {
 
 /**
  * Turns unhandled ERR_CLOSED rejections into warnings. A timer or handler of the application may
- * publish between the leave and the exit, and that rejection would otherwise crash the process
+ * call a feature that has already stopped, and that rejection would otherwise crash the process
  * before its goodbye and clean-up.
  */
 function surviveLateCalls(shutdown: Shutdown): void {
+  // With these flags no rejection ends the process, so our listener must not throw one either.
+  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
+  if (/--unhandled-rejections[= ](warn|none)/.test(flags)) return
   if (process.listenerCount('unhandledRejection') > 0) return
   const warnings = new WarningInterval()
   process.on('unhandledRejection', (error) => {
+    // A listener that the application has added since the signal decides in our place.
+    if (process.listenerCount('unhandledRejection') > 1) return
     if (!(error instanceof HearsayError && error.code === 'ERR_CLOSED')) throw error
     if (!warnings.admit(performance.now())) return
     shutdown.warn(
@@ -202,6 +206,10 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
   // Set the exit code now, because Node may run out of work and exit during the handover.
   if (code !== undefined) process.exitCode = code
   const shutdowns = [...signalled.values()]
+  for (const each of shutdowns) surviveLateCalls(each)
+  const planned = shutdowns.filter((each) => each.isPlanned)
+  // A default shutdown waits for abandoned handlers within its phases.
+  if (planned.length === 0) unrefChannel()
   await Promise.all(
     shutdowns.map((each) =>
       each.isPlanned ? each.run('planned') : each.run('unhandled', GOODBYE_MS),
@@ -211,11 +219,9 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
   if (hasFailed) process.exitCode = 1
   // Without an explicit code, Node exits with 13 if it runs out of work during a top-level `await`.
   process.exitCode ??= 0
-  const handlers = Promise.all(shutdowns.map((each) => each.waitForAbandoned()))
+  const handlers = Promise.all(planned.map((each) => each.waitForAbandoned()))
   if (others !== undefined) await others.finish()
-  // The IPC channel to the cluster primary or PM2 is always open, and must not keep the process
-  // alive.
-  if (nodeCluster.isWorker || 'pm_id' in process.env) process.channel?.unref?.()
+  unrefChannel()
   await handlers
   const until = performance.now() + GOODBYE_MS
   const exit = (): void => {
@@ -230,6 +236,11 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
   exit()
 }
 
+/** The IPC channel to the cluster primary or PM2 is always open, and would keep the process alive. */
+function unrefChannel(): void {
+  if (nodeCluster.isWorker || 'pm_id' in process.env) process.channel?.unref?.()
+}
+
 /**
  * Runs the shutdown in a Next.js server. Next.js finishes its requests and `after` callbacks while
  * the cluster is still usable, and its call to `process.exit` then waits for our shutdown.
@@ -241,7 +252,10 @@ function endWithNext(): void {
       : node.stop()
   const exit = deferExit(() => Promise.all(Array.from(signalled, leave)))
   ending = { since: performance.now(), exit }
-  for (const shutdown of signalled.values()) shutdown.keepCuttingSubscriptions()
+  for (const shutdown of signalled.values()) {
+    surviveLateCalls(shutdown)
+    shutdown.keepCuttingSubscriptions()
+  }
   void handOver(signalled.keys())
 }
 

@@ -12,6 +12,11 @@ export interface Runtime {
   readonly clock: Clock
   /** The heap limit, from which the memory budget is derived. */
   readonly heapBytes: number
+  /**
+   * Starts a timer that outlives a virtual process. A test can still call such a process after its
+   * clock has ended, and expects the call to reject.
+   */
+  readonly afterEvenIfEnded?: (delayMs: number, task: () => void) => void
   /** Returns a number from 0 up to, but not including, 1. */
   random(): number
   /**

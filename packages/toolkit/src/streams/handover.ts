@@ -17,7 +17,7 @@ import type { StreamLog } from './stream-log.ts'
 
 interface HeldStreams {
   readonly logs: ReadonlyMap<string, StreamLog>
-  readonly counts: { readonly producing: number }
+  readonly counts: { readonly producing: number; readonly started: number }
   abortAll(): void
 }
 
@@ -31,16 +31,18 @@ const COPY_MS = 10_000
 
 /**
  * Moves a leaving process's streams to other processes. A stream can move only after it has ended,
- * so running producers get until the deadline and are then aborted.
+ * so the handover waits for the earlier jobs, and aborts the producers at the deadline.
+ * @returns how many of the streams that this process started had ended in time to be offered
  */
 export async function handOverStreams(
   node: ClusterNode,
   held: HeldStreams,
   deadline: number,
-): Promise<void> {
+): Promise<number> {
   const { clock, leaving } = node
   const { logs, counts } = held
-  if (logs.size === 0) return
+  const ended = (): number => counts.started - counts.producing
+  if (logs.size === 0) return ended()
   const remaining = (): StreamLog[] =>
     [...logs.values()].filter((log) => log.end !== undefined && !log.isHandedOver)
   const moveFinished = async (timeoutMs: number): Promise<void> => {
@@ -54,24 +56,28 @@ export async function handOverStreams(
     await within(clock, timeoutMs, Promise.all(Array.from({ length: TRANSFER_CONCURRENCY }, work)))
   }
   const leftMs = (): number => Math.max(0, deadline - clock.now())
-  while (counts.producing > 0 && leftMs() > 0) {
-    const { producing } = counts
+  const isWaiting = (): boolean => counts.producing > 0 && leaving.work.hasEarlierJobs
+  while (isWaiting() && leftMs() > 0) {
+    const before = ended()
     await moveFinished(leftMs())
-    await leaving.until(() => counts.producing < producing, deadline)
+    await leaving.until(() => ended() > before || !isWaiting(), deadline)
   }
   const { producing } = counts
-  if (producing > 0) {
+  if (isWaiting()) {
     leaving.warn(`Running streams are aborted (${producing}), because \`drainTimeoutMs\` is over.`)
     held.abortAll()
   }
+  const offered = new Set(remaining())
+  const endedInTime = ended()
   await moveFinished(leftMs() + LAST_TRANSFERS_MS)
-  const { length } = remaining()
+  const { length } = remaining().filter((log) => offered.has(log))
   const takers = takersOf(node)
   if (length > 0 && node.view.joined.some(({ name }) => takers.includes(name))) {
     leaving.warn(
       `${length} finished streams end with this process, because no other process took them.`,
     )
   }
+  return endedInTime
 }
 
 /**

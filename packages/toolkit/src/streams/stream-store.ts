@@ -2,6 +2,7 @@ import { HearsayError } from '../common/errors.ts'
 import { text } from '../common/shapes.ts'
 import type { Feature } from '../node/feature.ts'
 import type { Share } from '../node/load/memory.ts'
+import type { Job } from '../node/lifecycle/running-work.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { Asking } from '../node/requests/requests.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
@@ -51,8 +52,12 @@ export class StreamStore implements Feature {
   private readonly expiries = new Map<StreamLog, CancelTimer>()
   private usualBytes = 0
   private lastGeneration = ''
-  private startedAtHandOver = 0
-  private isClosing = false
+  private readonly jobs = new Map<StreamLog, Job>()
+  /** The functions that reject the calls of `start` which came too late in a shutdown. */
+  private readonly heldBack: ((error: Error) => void)[] = []
+  /** How many of the streams that this process started had ended at the latest handover. */
+  private endedAtHandOver = 0
+  private hasStopped = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -76,14 +81,13 @@ export class StreamStore implements Feature {
   }
 
   /**
-   * Starts a stream that replaces the generation `former`. The caller must `finish` it.
+   * Starts a stream that replaces the generation `former`. The caller must `finish` it, which
+   * also ends the job.
    * @throws HearsayError ERR_OVERLOAD, ERR_CLOSED
    */
-  create(key: string, former: string, keepMs: number): StreamLog {
+  create(key: string, former: string, keepMs: number, job: Job): StreamLog {
     const { clock, instanceId, keepAlive } = this.node
-    if (this.isClosing) {
-      throw new HearsayError('ERR_CLOSED', 'This process is leaving, so it cannot start a stream.')
-    }
+    if (this.hasStopped) throw closed()
     if (!this.hasRoom(key, LOG_BYTES + PRODUCER_BYTES)) {
       throw new HearsayError(
         'ERR_OVERLOAD',
@@ -95,6 +99,7 @@ export class StreamStore implements Feature {
     const log = new StreamLog(clock, { key, generation: this.lastGeneration }, keepMs)
     this.add(log)
     this.share.add(PRODUCER_BYTES)
+    this.jobs.set(log, job)
     this.counts.started++
     this.counts.producing++
     keepAlive.hold()
@@ -135,7 +140,9 @@ export class StreamStore implements Feature {
     if (end === 'done') this.usualBytes += WEIGHT * (log.memoryBytes - this.usualBytes)
     this.node.keepAlive.release()
     this.keep(log, end)
-    this.node.leaving.idle.notify()
+    const job = this.jobs.get(log)
+    this.jobs.delete(log)
+    if (job !== undefined) this.node.leaving.work.end(job)
     return true
   }
 
@@ -143,18 +150,19 @@ export class StreamStore implements Feature {
     for (const log of this.logs.values()) this.finish(log, LEFT)
   }
 
-  handOver(deadline: number): Promise<void> {
-    this.startedAtHandOver = this.counts.started
-    return handOverStreams(this.node, this, deadline)
+  /** Makes a call of `start` wait until the process leaves, and then rejects it, as for a lock. */
+  holdBack(): Promise<never> {
+    if (this.hasStopped) return Promise.reject(closed())
+    return new Promise((_, reject) => this.heldBack.push(reject))
   }
 
-  /**
-   * Refuses new streams from now on. If a stream has started since `handOver` was last called, it
-   * runs the handover again.
-   */
+  async handOver(deadline: number): Promise<void> {
+    this.endedAtHandOver = await handOverStreams(this.node, this, deadline)
+  }
+
+  /** Repeats the handover if the last one has left streams running, or more have started since. */
   async completeWork(deadline: number): Promise<void> {
-    this.isClosing = true
-    if (this.counts.started > this.startedAtHandOver) await this.handOver(deadline)
+    if (this.counts.started > this.endedAtHandOver) await this.handOver(deadline)
   }
 
   exit(): string | undefined {
@@ -163,6 +171,8 @@ export class StreamStore implements Feature {
   }
 
   stop(): void {
+    this.hasStopped = true
+    for (const reject of this.heldBack.splice(0)) reject(closed())
     this.abortAll()
     for (const cancel of this.expiries.values()) cancel()
   }
@@ -242,4 +252,8 @@ export class StreamStore implements Feature {
     this.expiries.get(log)?.()
     this.expiries.delete(log)
   }
+}
+
+function closed(): HearsayError {
+  return new HearsayError('ERR_CLOSED', 'This process is leaving, so it cannot start a stream.')
 }

@@ -4,6 +4,7 @@ import { checkFunction } from '../common/emitter.ts'
 import { type ErrorCode, HearsayError } from '../common/errors.ts'
 import { keyOf, labelOf } from '../common/ids.ts'
 import { channels, type TraceHeaders, trace } from '../common/tracing.ts'
+import type { Job } from '../node/lifecycle/running-work.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { described } from '../node/requests/responses.ts'
 import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
@@ -118,7 +119,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   start(id: string, produce: Producer<Data> | WebProducer<Data>): Promise<void> {
     return this.call('start', id, (wanted, headers) => {
       checkFunction(produce, 'A producer')
-      return this.client.admit(wanted, () => this.replace(wanted, produce, headers))
+      return this.client.admit(wanted, () => this.startJob(wanted, produce, headers))
     })
   }
 
@@ -164,13 +165,31 @@ export class NamedStreams<Data> implements Streams<Data> {
       const wanted = { key: keyOf(this.name, id), label: labelOf(this.name, id) }
       return await node.keepAlive.during(work(wanted, headers))
     }
-    if (!channels.ask.hasSubscribers) return call()
+    if (!channels.ask.hasSubscribers) return node.lateCalls.paced(call())
     const name = `${this.name}.${method}`
     const context = { member: node.self.name, name, to: undefined, headers }
-    return trace(channels.ask, context, call)
+    return node.lateCalls.paced(trace(channels.ask, context, call))
+  }
+
+  /** Starts a stream as a job, so that a shutdown also waits for a stream that is still starting. */
+  private async startJob(
+    wanted: WantedStream,
+    produce: Producer<Data> | WebProducer<Data>,
+    headers: TraceHeaders,
+  ): Promise<void> {
+    const { work } = this.node.leaving
+    if (!work.admits(work.caller)) await this.store.holdBack()
+    const job = work.begin()
+    try {
+      await this.replace(job, wanted, produce, headers)
+    } catch (error) {
+      work.end(job)
+      throw error
+    }
   }
 
   private async replace(
+    job: Job,
     { key, label }: WantedStream,
     produce: Producer<Data> | WebProducer<Data>,
     headers: TraceHeaders,
@@ -179,12 +198,12 @@ export class NamedStreams<Data> implements Streams<Data> {
     const former = [...(await client.survey(key)), ...client.holders(key)]
     node.checkOpen('it cannot start a stream')
     const latest = former.map(({ generation }) => generation).sort()
-    const log = this.store.create(key, latest.at(-1) ?? '', this.keepMs)
+    const log = this.store.create(key, latest.at(-1) ?? '', this.keepMs, job)
     const { generation } = log
     const replaced = [...new Set(former.map(({ member }) => member))].map((member) =>
       node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: OWNER_TIMEOUT_MS }),
     )
-    void this.run(log, label, produce, headers)
+    void node.leaving.work.run(job, () => this.run(log, label, produce, headers))
     // Ignore failed requests. A process that has the old stream and does not answer will drop it
     // later, when it sees the new stream in our member state.
     await Promise.allSettled(replaced)

@@ -11,6 +11,7 @@ import {
   stopOf,
 } from '../common/emitter.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
+import type { LateCalls } from '../node/lifecycle/late-calls.ts'
 import type { Published } from '../node/messages/outbox.ts'
 import { LoopQueue } from './loop-queue.ts'
 import { type Message, type ReaderHost, TopicReader } from './topic-reader.ts'
@@ -57,6 +58,7 @@ export interface TopicStats {
 
 /** The cluster services that a topic uses. */
 export interface TopicHost extends ReaderHost {
+  readonly lateCalls: LateCalls
   publish(topic: string, data: unknown, self: boolean, headers?: string): Promise<Published>
   ready(topic: string): Promise<void>
   /** Called when a gap occurs and the topic has no `gap` listener. */
@@ -129,7 +131,8 @@ export class Topic<Data> {
       this.host.totals.published++
       return publishing
     } catch (error) {
-      return Promise.reject(error instanceof Error ? error : new Error(String(error)))
+      const reason = error instanceof Error ? error : new Error(String(error))
+      return this.host.lateCalls.paced(Promise.reject(reason))
     }
   }
 

@@ -55,6 +55,7 @@ export class Topics implements Feature {
       warn: (text) => node.logger.warn(text),
       readers: new Set(),
       totals: this.totals,
+      lateCalls: node.lateCalls,
       slices: node.slices,
       share: node.memory.shares.messages,
     }

@@ -7,6 +7,7 @@ import { decode, decodeCount, encode } from '../../src/limiter/owned/wire.ts'
 import { Refusals } from '../../src/limiter/refusals.ts'
 import { LastSeen } from '../../src/limiter/seen/last-seen.ts'
 import * as wire from '../../src/limiter/wire.ts'
+import { LateCalls } from '../../src/node/lifecycle/late-calls.ts'
 import { virtualCluster } from '../adapters/virtual.ts'
 import { nodeParts } from '../support/node-parts.ts'
 
@@ -31,6 +32,7 @@ class Processes {
       return new Limiter('logins', options, {
         totals: { allowed: 0, refused: 0 },
         refusals: this.refusals[index],
+        lateCalls: new LateCalls(() => undefined),
         checkOpen: () => undefined,
         count: (take, done) => {
           this.asked++

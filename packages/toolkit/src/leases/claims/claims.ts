@@ -116,10 +116,11 @@ export class Claims implements Feature {
     const { node, counts } = this
     checkName(key)
     const call = this.callOf(key, checked(withInherited(options, ['ttlMs', 'timeoutMs'])))
+    const isLate = node.phase === 'leaving'
     const wait = this.waits.begin(key, CLAIM_BYTES)
     try {
       if (wait === undefined) throw new Error(this.backend.obstacle ?? TOO_MANY)
-      const deciding = node.phase === 'leaving' ? this.leaveToOthers(call) : this.decide(call, wait)
+      const deciding = isLate ? this.leaveToOthers(call) : this.decide(call, wait)
       const isWon = await node.keepAlive.during(
         new Promise<boolean>((resolve, reject) => {
           this.open.set(call, reject)
@@ -137,6 +138,7 @@ export class Claims implements Feature {
       this.open.delete(call)
       wait?.end()
       node.leaving.idle.notify()
+      if (isLate) await node.lateCalls.pause()
     }
   }
 
@@ -144,8 +146,17 @@ export class Claims implements Feature {
     return { ...this.counts, waiting: this.waits.size }
   }
 
+  /** Waits for the calls that are open now. Later calls cannot win, and may never stop coming. */
   drain(deadline: number): Promise<unknown> {
-    return this.node.leaving.until(() => this.waits.size === 0, deadline)
+    const earlier = new Set(this.open.keys())
+    const haveEnded = (): boolean => {
+      for (const call of earlier) {
+        if (this.open.has(call)) return false
+        earlier.delete(call)
+      }
+      return true
+    }
+    return this.node.leaving.until(haveEnded, deadline)
   }
 
   /**

@@ -4,6 +4,9 @@ import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
+import { listNames } from '../../node/health.ts'
+import type { Caller, Job } from '../../node/lifecycle/running-work.ts'
+import { ATTEMPT_MS } from '../store/attempt.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import { tooManyCalls, WaitBudget } from '../../node/load/wait-budget.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -42,6 +45,18 @@ export interface LockStats {
   readonly lost: number
 }
 
+interface WaitingCall {
+  readonly name: string
+  readonly caller: Caller | undefined
+  reject(error: Error): void
+}
+
+/** A granted lock, and the job as which a shutdown waits for it. */
+interface Turn {
+  readonly holding: Holding
+  readonly job: Job
+}
+
 /**
  * The estimated memory of one pending request for a lock, including the share of the store's client
  * library. Only the lock's first waiting call is charged for it.
@@ -62,7 +77,12 @@ export class Locks implements Feature {
   private readonly host: LockHost
   /** The locks that calls of this process hold or wait for. */
   private readonly byName = new Map<string, LocalQueue>()
-  private readonly waitingCalls = new Set<{ readonly name: string; reject(error: Error): void }>()
+  private readonly waitingCalls = new Set<WaitingCall>()
+  /**
+   * The waiting calls that can still get their lock, each with the function that takes it out of
+   * its queue. The other waiting calls are held back, because the process takes no new work.
+   */
+  private readonly queued = new Map<WaitingCall, () => void>()
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
   private readonly warnings = new WarningInterval()
   private hasStopped = false
@@ -72,6 +92,7 @@ export class Locks implements Feature {
     this.joining = joining
     this.order = order
     this.budget = new WaitBudget(node)
+    node.leaving.work.onRestricted = () => this.holdBackNewWork()
     this.host = {
       clock: node.clock,
       release: (holding) => leases.release(holding),
@@ -94,16 +115,17 @@ export class Locks implements Feature {
     this.check(name, options)
     const queue = byName.get(name) ?? new LocalQueue(name, this.host, this.order)
     if (options.ifAvailable === true && queue.isTaken) return undefined
-    const holding = await this.acquire(queue, options, calledAt)
-    if (holding === undefined) return undefined
+    const turn = await this.acquire(queue, options, calledAt)
+    if (turn === undefined) return undefined
     counts.held++
     try {
-      const result = await this.run(name, work, holding)
+      const result = await this.run(name, work, turn)
       if (result !== NOT_BEGUN) return result
     } finally {
-      await node.keepAlive.during(queue.release(holding))
+      turn.job.isRunning = false
+      await node.keepAlive.during(queue.release(turn.holding))
       counts.held--
-      node.leaving.idle.notify()
+      node.leaving.work.end(turn.job)
     }
     const problem = 'This process was too busy to use it in time.'
     const { timeoutMs = Number.POSITIVE_INFINITY } = options
@@ -124,27 +146,58 @@ export class Locks implements Feature {
   }
 
   /**
-   * Waits until no lock is held. New calls are still allowed, because a leaving process may need
-   * locks to finish the requests that it has accepted.
+   * Waits for the work that was running when the shutdown began. New calls are still allowed,
+   * because a leaving process may need locks to finish the requests that it has accepted.
    */
   handOver(deadline: number): Promise<unknown> {
-    return this.node.leaving.until(() => this.counts.held === 0, deadline)
+    const { leaving } = this.node
+    return leaving.until(() => !leaving.work.hasEarlierJobs, deadline)
   }
 
   /**
-   * Rejects the waiting calls, and then waits until no lock is held. `handOver` has already waited
-   * for that once, but a waiting call may have got its lock since.
+   * Waits for the requests that are still in flight. The store may grant one although its call is
+   * held back, and that lock would stay taken for a whole lease unless this process releases it.
    */
   completeWork(deadline: number): Promise<unknown> {
+    const { clock, leaving } = this.node
+    return leaving.until(() => this.byName.size === 0, Math.min(deadline, clock.now() + ATTEMPT_MS))
+  }
+
+  /**
+   * Rejects the calls that were held back. An earlier rejection could end the process while other
+   * work was still running, or make a worker fail one job after another.
+   */
+  stop(): void {
     this.hasStopped = true
     for (const call of this.waitingCalls) call.reject(closed())
-    return this.handOver(deadline)
+  }
+
+  /** Names the work that a default shutdown cuts off. Other shutdowns warn as they abort it. */
+  exit(): undefined {
+    const { leaving } = this.node
+    const held = [...this.byName.values()].filter(({ isHeld }) => isHeld)
+    if (!leaving.work.exitsUnannounced || this.counts.held === 0) return
+    const names = listNames(held.map(({ name }) => JSON.stringify(name)))
+    leaving.warn(
+      `The shutdown cuts off the work of these locks: ${names}. Raise \`drainTimeoutMs\` if it needs longer.`,
+    )
+  }
+
+  private holdBackNewWork(): void {
+    for (const call of this.queued.keys()) {
+      if (!this.node.leaving.work.admits(call.caller)) this.withdraw(call)
+    }
+  }
+
+  private withdraw(call: WaitingCall): void {
+    this.queued.get(call)?.()
+    this.queued.delete(call)
   }
 
   private async run<Result>(
     name: string,
     work: (lease: Lease) => Result,
-    holding: Holding,
+    { holding, job }: Turn,
   ): Promise<Awaited<Result> | typeof NOT_BEGUN> {
     const begin = (): Result | typeof NOT_BEGUN => {
       if (holding.lost !== undefined) return NOT_BEGUN
@@ -153,7 +206,7 @@ export class Locks implements Feature {
         this.order.stepAside?.(name)
       }
       this.counts.acquired++
-      return work(holding.toLease(name))
+      return this.node.leaving.work.run(job, () => work(holding.toLease(name)))
     }
     let result: Awaited<Result> | typeof NOT_BEGUN
     this.node.keepAlive.hold()
@@ -189,13 +242,13 @@ export class Locks implements Feature {
     queue: LocalQueue,
     options: LockOptions,
     calledAt: number,
-  ): Promise<Holding | undefined> {
+  ): Promise<Turn | undefined> {
     const { clock, keepAlive } = this.node
+    const { work } = this.node.leaving
     const { name } = queue
     const { signal, timeoutMs } = options
     const wait = this.budget.begin(name, queue.isTaken ? 0 : REQUEST_BYTES)
     if (wait === undefined) throw tooManyCalls(`the lock "${name}"`)
-    this.byName.set(name, queue)
     keepAlive.began()
     return new Promise((resolve, reject) => {
       const end = (): void => {
@@ -204,25 +257,30 @@ export class Locks implements Feature {
         keepAlive.finished()
       }
       const settle = (holding: Holding | undefined): void => {
+        this.queued.delete(call)
         end()
-        resolve(holding)
+        resolve(holding && { holding, job: work.begin() })
       }
       const giveUp = (error: Error): void => {
-        withdraw()
+        this.withdraw(call)
         end()
         reject(error)
       }
-      const call = { name, reject: giveUp }
+      const call = { name, caller: work.caller, reject: giveUp }
       const ifAvailable = options.ifAvailable === true
       const askedAt = clock.now()
-      const withdraw = queue.add({ ifAvailable, calledAt: askedAt, settle })
+      if (work.admits(call.caller)) {
+        this.byName.set(name, queue)
+        this.queued.set(call, queue.add({ ifAvailable, calledAt: askedAt, settle }))
+      }
       this.waitingCalls.add(call)
       if (signal !== undefined) wait.watch(signal, () => giveUp(aborted(name, signal)))
       if (timeoutMs === undefined) return
       const check = (): void => {
         const leftMs = this.leftMs(calledAt, timeoutMs)
         if (this.joining.heldMs(calledAt) > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
-        else giveUp(this.late(name, timeoutMs, queue.problem))
+        else if (this.queued.has(call)) giveUp(this.late(name, timeoutMs, queue.problem))
+        else if (!work.exitsUnannounced) giveUp(closed())
       }
       wait.limit(Math.max(0, timeoutMs - Math.floor(askedAt - calledAt)), check)
     })

@@ -1,6 +1,7 @@
 import { Condition } from '../../common/timing.ts'
 import type { Logger } from '../../config/settings.ts'
 import type { Clock } from '../../runtime/runtime.ts'
+import { RunningWork } from './running-work.ts'
 
 const POLL_MS = 5
 /** The minimum time for a final handover, even if running work has used up the drain timeout. */
@@ -11,11 +12,9 @@ const SHORTEST_STEP_MS = 500
  * of warnings without duplicates.
  */
 export class Leaving {
-  /**
-   * Notified when a piece of work ends, so that `until` checks its condition at once. Polling alone
-   * could miss the idle moment before the next piece begins.
-   */
+  /** Notified when a piece of work ends, so that `until` checks its condition at once. */
   readonly idle: Condition
+  readonly work: RunningWork
   /** If true, `health()` reports `leaving`, although the process may still be serving normally. */
   isAnnounced = false
   /**
@@ -39,6 +38,7 @@ export class Leaving {
 
   constructor(clock: Clock, logger: Logger) {
     this.idle = new Condition(clock)
+    this.work = new RunningWork(this.idle)
     this.clock = clock
     this.logger = logger
   }

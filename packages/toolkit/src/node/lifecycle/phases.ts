@@ -4,6 +4,7 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { Servers } from '../../runtime/servers/servers.ts'
 import type { Clients, Feature } from '../feature.ts'
 import { beginDelay } from './delay.ts'
+import type { KeepAlive } from './keep-alive.ts'
 import type { Leaving } from './leaving.ts'
 
 /** The parts of the node that the shutdown phases use. */
@@ -11,6 +12,7 @@ export interface StoppingNode {
   readonly clock: Clock
   readonly logger: Logger
   readonly leaving: Leaving
+  readonly keepAlive: KeepAlive
   readonly stopping: { emit(): void }
   readonly view: { retire(): void }
   readonly state: { flush(): void }
@@ -29,6 +31,7 @@ interface Application {
   readonly requestsEndAt: number
   describeRequests(): string
   warnOfCut(requests: string): void
+  waitForAbandoned(): Promise<void>
   callHooks(hook: 'beforeLeave' | 'afterLeave'): Promise<void>
 }
 
@@ -109,6 +112,7 @@ export const phases: readonly (readonly [Step, readonly Cause[]])[] = [
   [serveDuringDelay, EXITS],
   [stopListening, EXITS],
   [waitForShortRequests, EXITS],
+  [markRunningWork, EXITS],
   [drain, ANY],
   [findSuccessor, ANY],
   [handOver, ANY],
@@ -119,7 +123,9 @@ export const phases: readonly (readonly [Step, readonly Cause[]])[] = [
   [beforeLeave, ['planned']],
   [announceLeave, ['planned']],
   [handOverChanges, ENDS],
-  [completeWork, LEAVES],
+  [waitForAbandoned, ['unhandled']],
+  [finishJobs, ENDS],
+  [completeWork, ENDS],
   [close, LEAVES],
   [afterLeave, ['planned']],
 ]
@@ -167,6 +173,11 @@ async function waitForShortRequests(run: Run): Promise<void> {
   const deadline = Math.min(startsAt + HANDOVER_SHARE * totalMs, shutdown.requestsEndAt)
   if ((await untilIdle(run, deadline)) || deadline === shutdown.requestsEndAt) return
   node.logger.info(`The shutdown waits for running requests: ${shutdown.describeRequests()}.`)
+}
+
+/** Lets the handover also wait for the jobs that have begun since the signal. */
+function markRunningWork({ node }: Run): undefined {
+  node.leaving.work.mark()
 }
 
 async function drain(run: Run): Promise<void> {
@@ -236,6 +247,24 @@ function beforeLeave(run: Run): Promise<void> {
 async function handOverChanges(run: Run): Promise<void> {
   if (run.isHandedOver) return
   for (const step of [drain, findSuccessor, handOver]) await step(run)
+}
+
+/**
+ * Waits for handlers whose clients have disconnected, while they can still take locks. Such a
+ * handler may have ended unseen, so the process may exit meanwhile if Node has nothing left to do.
+ */
+async function waitForAbandoned({ node, shutdown }: Run): Promise<void> {
+  node.keepAlive.finished()
+  await shutdown.waitForAbandoned()
+  node.keepAlive.began()
+}
+
+/** Takes no new work, and waits for the locks and streams that have begun during the shutdown. */
+async function finishJobs({ node, deadline }: Run): Promise<void> {
+  const { work } = node.leaving
+  work.restrict('finishing')
+  await node.leaving.until(() => !work.hasJobs, deadline)
+  work.restrict('finished')
 }
 
 function completeWork({ node, totalMs, deadline }: Run): Promise<void> {

@@ -8,7 +8,6 @@ import type { CancelTimer } from '../../runtime/runtime.ts'
 import { isServer, type Server, Servers } from '../../runtime/servers/servers.ts'
 import { listNames } from '../health.ts'
 import { allowedDelay } from './delay.ts'
-import type { KeepAlive } from './keep-alive.ts'
 import {
   type Cause,
   HANDOVER_SHARE,
@@ -41,7 +40,6 @@ export type ShutdownTarget = Server | { readonly server: Server; close(): unknow
 
 interface Node extends StoppingNode {
   readonly drainTimeoutMs: number
-  readonly keepAlive: KeepAlive
   readonly closed: Emitter<[]>
   failed(what: string, error: unknown): void
   checkOpen(consequence: string): void
@@ -216,6 +214,8 @@ export class Shutdown {
       const limitMs = this.sender.isWatcher === true ? WATCHED_MS : totalMs
       this.requestsEndAt = startsAt + Math.min(limitMs, REQUESTS_SHARE * totalMs)
     }
+    if (cause === 'unhandled') node.leaving.work.exitsUnannounced = true
+    node.leaving.work.mark()
     node.keepAlive.began()
     for (const [step, causes] of phases) {
       if (!causes.includes(cause)) continue
@@ -228,8 +228,8 @@ export class Shutdown {
   }
 
   /**
-   * After the phases, waits for handlers whose clients have disconnected. The wait does not keep
-   * the process alive, so an idle process exits.
+   * Waits for handlers whose clients have disconnected, at the end of a shutdown. The wait does not
+   * keep the process alive, so an idle process exits.
    */
   async waitForAbandoned(): Promise<void> {
     if (this.abandoned.length === 0) return

@@ -79,6 +79,10 @@ export class VirtualRuntime implements Runtime {
     world.afterPromises(() => (clock.isAwake ? task() : clock.whenAwake(task)))
   }
 
+  readonly afterEvenIfEnded = (delayMs: number, task: () => void): void => {
+    this.world.after(delayMs, task)
+  }
+
   startMember(receive: (message: FromMember) => void): MemberThread {
     const { clock, memberThread } = this
     const isWorker = memberThread !== clock

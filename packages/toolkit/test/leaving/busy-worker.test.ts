@@ -1,0 +1,245 @@
+import { describe, expect, it } from 'vitest'
+import { sleep } from '../../src/common/timing.ts'
+import { anHour, deploy, deployWithCoordinator, forever } from '../leases/support.ts'
+import { defaults, stopWith } from './support.ts'
+
+const stores = { vote: deploy, coordinator: deployWithCoordinator }
+const ways = Object.keys(stopWith)
+const codeOf = (call: Promise<unknown>) => call.catch(({ code }) => code)
+
+/** Starts a process that the test will stop, and one that stays. */
+async function start(store = 'vote', options = defaults) {
+  const { world, coordinator, all } = await stores[store](2, options)
+  const [worker, other] = all
+  const errors: string[] = []
+  const jobs = { begun: 0, ended: 0 }
+  const pause = (ms: number) => sleep(worker.node.clock, ms)
+  const job = async (work: () => unknown) => {
+    jobs.begun++
+    await work()
+    jobs.ended++
+  }
+  /** Repeats the call without a pause, until it rejects. */
+  const loop = async (call: () => unknown) => {
+    try {
+      for (;;) await call()
+    } catch (error) {
+      errors.push(error.code)
+    }
+  }
+  /** Resolves with the time until the process began its goodbye. */
+  const stop = async (way: string, plan?: object) => {
+    const since = world.now
+    const goodbyes: number[] = []
+    const note = () => void goodbyes.push(world.now)
+    worker.node.add({ stop: note, exit: note })
+    await world.during(stopWith[way](worker, plan))
+    return goodbyes[0] - since
+  }
+  /**
+   * Prepares a job that begins in a shutdown, and that is the only one left when the process takes
+   * no more work. It then runs `work`.
+   */
+  const lastJob = async (work: () => unknown) => {
+    void worker.cluster.lock('first', () => pause(200))
+    void pause(150).then(() => codeOf(worker.cluster.lock('last', () => pause(300).then(work))))
+    await world.advance(100)
+  }
+  const { cluster, warnings } = worker
+  return {
+    world,
+    coordinator,
+    cluster,
+    warnings,
+    other,
+    errors,
+    jobs,
+    pause,
+    job,
+    loop,
+    stop,
+    lastJob,
+  }
+}
+
+describe.each(Object.keys(stores))('with the %s, a worker', (store) => {
+  it.each(ways)(
+    'finishes all overlapping jobs and their nested locks: %s',
+    { tags: 'slow' },
+    async (way) => {
+      const { world, cluster, warnings, errors, jobs, pause, job, loop, stop } = await start(store)
+      for (const ms of [310, 470, 590, 730, 900]) {
+        const work = () => pause(ms).then(() => cluster.lock('nested', () => pause(10)))
+        void loop(() => cluster.lock(`job ${ms}`, () => job(work)))
+      }
+      await world.advance(1_000)
+      expect(await stop(way)).toBeLessThan(2_000)
+      expect(jobs.ended).toBe(jobs.begun)
+      expect(errors).toEqual(way === 'noCode' ? [] : Array(5).fill('ERR_CLOSED'))
+      expect(warnings).toEqual([])
+    },
+  )
+
+  it.each(ways)('leaves its lock free although its next request is in flight: %s', async (way) => {
+    const { world, coordinator, cluster, other, pause, loop, stop } = await start(store)
+    coordinator?.disturb(() => ({ delayMs: 25, answerDelayMs: 25 }))
+    for (const _ of [1, 2]) void loop(() => cluster.lock('job', () => pause(500)))
+    await world.advance(300)
+    await stop(way)
+    expect(await codeOf(other.cluster.lock('job', () => 'free', { timeoutMs: 500 }))).toBe('free')
+  })
+})
+
+it('workers that beforeLeave stops see no error, and end within two jobs', async () => {
+  const { world, cluster, pause, stop } = await start()
+  let isStopped = false
+  const workers = [310, 470, 590].map(async (ms) => {
+    while (!isStopped) await cluster.lock(`job ${ms}`, () => pause(ms))
+  })
+  await world.advance(100)
+  const beforeLeave = () => {
+    isStopped = true
+    return Promise.all(workers)
+  }
+  expect(await stop('shutDownOnSignal', { beforeLeave })).toBeLessThan(1_200)
+  await expect(Promise.all(workers)).resolves.toHaveLength(3)
+})
+
+it('a job that begins during the delay ends before beforeLeave', async () => {
+  const { cluster, pause, stop } = await start()
+  const steps: string[] = []
+  void pause(50).then(() => cluster.lock('job', () => pause(500).then(() => steps.push('job'))))
+  await stop('shutDownOnSignal', { delayMs: 100, beforeLeave: () => steps.push('hook') })
+  expect(steps).toEqual(['job', 'hook'])
+})
+
+it('a request to a hanging coordinator delays the exit by about 3 s', async () => {
+  const { world, coordinator, cluster, stop } = await start('coordinator')
+  coordinator.disturb(({ kind }) => (kind === 'acquire' ? { delayMs: Infinity } : undefined))
+  for (const name of 'abc') {
+    void cluster.lock(name, forever)
+    await world.advance(10)
+  }
+  expect(await stop('noCode')).toBeLessThan(3_100)
+})
+
+describe('while the last jobs of a shutdown run', () => {
+  it('a new call of lock is not rejected before they have ended', async () => {
+    const { cluster, pause, stop, lastJob } = await start()
+    const steps: unknown[] = []
+    await lastJob(() => steps.push('ended'))
+    void pause(200).then(async () => steps.push(await codeOf(cluster.lock('new', () => 'ran'))))
+    await stop('leave')
+    expect(steps).toEqual(['ended', 'ERR_CLOSED'])
+  })
+
+  it.each([
+    ['rejects', 'leave', ['ERR_CLOSED', 'ended']],
+    ['shows no error', 'noCode', ['ended']],
+  ])('a new call of lock %s at its timeout: %s', async (_, way, expected) => {
+    const { cluster, pause, stop, lastJob } = await start()
+    const steps: unknown[] = []
+    await lastJob(() => steps.push('ended'))
+    const lock = () => codeOf(cluster.lock('new', () => 'ran', { timeoutMs: 20 }))
+    void pause(200).then(async () => steps.push(await lock()))
+    await stop(way)
+    expect(steps).toEqual(expected)
+  })
+
+  it('a handler that one of them asks still gets a lock', async () => {
+    const { cluster, stop, lastJob } = await start()
+    cluster.handle('book', () => cluster.lock('nested', () => 'booked'))
+    let answer: unknown
+    await lastJob(async () => (answer = await cluster.ask(cluster.self.name, 'book')))
+    await stop('noCode')
+    expect(answer).toBe('booked')
+  })
+
+  it('a stream that one of them starts gets its lock, and is handed over', async () => {
+    const { cluster, other, pause, stop, lastJob } = await start()
+    async function* produce() {
+      await pause(100)
+      yield await cluster.lock('nested', () => 'chunk')
+    }
+    await lastJob(() => cluster.streams('s').start('id', produce))
+    await stop('noCode')
+    expect(await chunksOf(other, 'id')).toEqual(['chunk'])
+  })
+
+  it('a job that requests its successor without awaiting it is the last', async () => {
+    const { cluster, pause, stop, lastJob } = await start()
+    const next = () => void cluster.lock('chain', () => pause(50).then(next))
+    await lastJob(() => {
+      next()
+      return pause(10).then(() => cluster.lock('long', () => pause(300)))
+    })
+    await stop('noCode')
+    expect(cluster.stats().locks.acquired).toBe(4)
+  })
+})
+
+it('requests whose handlers take locks cannot prolong a shutdown', { tags: 'slow' }, async () => {
+  const { world, cluster, other, jobs, pause, job, loop, stop } = await start()
+  cluster.handle('work', (ms) => cluster.lock(`job ${ms}`, () => job(() => pause(ms))))
+  for (const ms of [110, 170, 290])
+    void loop(() => other.cluster.ask(cluster.self.name, 'work', ms))
+  await world.advance(100)
+  expect(await stop('noCode')).toBeLessThan(2_000)
+  expect(jobs.ended).toBe(jobs.begun)
+})
+
+it('a default shutdown names the lock whose work outlasts drainTimeoutMs', async () => {
+  const { world, cluster, warnings, stop } = await start('vote', { drainTimeoutMs: 1_000 })
+  void cluster.lock('endless', forever)
+  await world.advance(100)
+  await stop('noCode')
+  expect(warnings).toEqual([expect.stringContaining('cuts off the work of these locks: "endless"')])
+})
+
+it('overlapping claims do not hold up a shutdown', async () => {
+  const { cluster, pause, loop, stop } = await start()
+  let count = 0
+  const beforeLeave = () =>
+    void loop(() => {
+      void cluster.claim(`job ${count++}`, anHour)
+      return pause(300)
+    })
+  expect(await stop('shutDownOnSignal', { beforeLeave })).toBeLessThan(1_000)
+})
+
+async function chunksOf({ cluster }, id: string) {
+  const chunks: unknown[] = []
+  for await (const { data } of (await cluster.streams('s').read(id)) ?? []) chunks.push(data)
+  return chunks
+}
+
+describe.each(ways)('a process that stops (%s)', (way) => {
+  it('finishes and hands over a stream that is just starting', async () => {
+    const { cluster, other, pause, stop } = await start()
+    other.block(50)
+    void cluster.streams('s').start('id', async function* () {
+      yield await pause(300).then(() => 'chunk')
+    })
+    await stop(way)
+    expect(await chunksOf(other, 'id')).toEqual(['chunk'])
+  })
+
+  it('hands over all streams although they keep overlapping', { tags: 'slow' }, async () => {
+    const { world, cluster, warnings, other, errors, jobs, pause, job, loop, stop } = await start()
+    async function* produce() {
+      yield await job(() => pause(500)).then(() => 'chunk')
+    }
+    void loop(() =>
+      cluster
+        .streams('s')
+        .start(`${jobs.begun}`, produce)
+        .then(() => pause(90)),
+    )
+    await world.advance(300)
+    expect(await stop(way)).toBeLessThan(1_200)
+    for (let id = 0; id < jobs.begun; id++)
+      expect(await chunksOf(other, `${id}`)).toEqual(['chunk'])
+    expect(errors).toEqual(way === 'noCode' ? [] : ['ERR_CLOSED'])
+    expect(warnings).toEqual([])
+  })
+})
