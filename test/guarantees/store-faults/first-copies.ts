@@ -39,6 +39,7 @@ export class FirstCopies {
     // Release 0.6 does not say which process answers, so its restarts can go unnoticed.
     const sources = others.filter((other) => other?.version === 'today')
     const held = new Map(sources.map((other) => [other, keysOf(other)]))
+    process.driver.replica.sources.isWaiting = true
     this.copies.set(process, { machine: new CopyMachine(SEARCH_MS), held, due: new Set() })
   }
 
@@ -66,6 +67,7 @@ export class FirstCopies {
       const phase = machine.update(at.now, driver.replica.copyProgress(at), false)
       if (phase !== 'copied' && phase !== 'alone') continue
       this.copies.delete(process)
+      driver.replica.sources.isWaiting = false
       const { entries } = driver.replica.state
       const missing = [...due].find((key) => this.isLasting.get(key) && !entries.get(key))
       if (missing !== undefined) this.report(`${member.name} says "${phase}" without ${missing}`)

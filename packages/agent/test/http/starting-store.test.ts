@@ -88,8 +88,9 @@ describe('While a running cluster may still find it, an empty agent', () => {
 })
 
 describe('An agent whose only source went away during the copy', () => {
-  async function interrupted() {
+  async function interrupted(uptimeMs = 0) {
     const api = await starting()
+    api.elapse(uptimeMs)
     const source = await api.open('b')
     for (let key = 0; key < 60; key++) await source.put(`${key}`, new Uint8Array(50_000))
     api.network.delivers = () => api.store.stats().keys === 0
@@ -107,6 +108,10 @@ describe('An agent whose only source went away during the copy', () => {
     expect((await call('PUT', '/v1/kv/a', ifAbsent)).status).toBe(503)
   })
 
+  test('makes the members that copy from it wait for that source too', async () => {
+    expect((await interrupted()).store.driver.replica.sources.awaited()).toEqual(['b'])
+  })
+
   test('is complete once the source has returned', async () => {
     const { copy, elapse, meet, network, store } = await interrupted()
     network.delivers = () => true
@@ -114,6 +119,10 @@ describe('An agent whose only source went away during the copy', () => {
     await until(() => store.stats().peersAhead === 0)
     elapse(100)
     expect(copy.state).toBe('complete')
+  })
+
+  test('makes no member wait if its own start was over by then', async () => {
+    expect((await interrupted(11_000)).store.driver.replica.sources.awaited()).toEqual([])
   })
 
   test.each([

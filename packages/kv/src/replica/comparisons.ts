@@ -1,6 +1,6 @@
 import { kvLimits } from '../limits.ts'
-import { type MessageOf, type Responder, WANTS_COPIED, WANTS_EVIDENCE } from '../wire/message.ts'
-import type { CopyReport } from './copy-sources.ts'
+import { type MessageOf, type Responder, WANTS_AWAITED, WANTS_EVIDENCE } from '../wire/message.ts'
+import type { CopyReport } from './inherited-copy.ts'
 import type { ReplicaCore } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
@@ -146,7 +146,7 @@ export class Comparisons {
       core.sources.wantsReports || core.peers.all.some(({ isCopied }) => !isCopied)
     const pending: MessageOf<'compare'> = {
       type: 'compare',
-      request: ++this.requests + (wantsCopied ? WANTS_COPIED : 0),
+      request: ++this.requests + (wantsCopied ? WANTS_AWAITED : 0),
       wantsHistory: wantsHistory && !wantsAll,
       sums: core.state.entries.groupSums(),
     }
@@ -219,11 +219,12 @@ export class Comparisons {
       current.history = new ReplicaHistory()
       current.history.merge(answer.history)
     }
+    const { state, time } = this.core
+    const sizeBefore = state.entries.size
     // A peer with a small store includes its writes in this answer. A write that we do not accept
     // here is not lost: its leaf of the hash tree still differs, so the loop below requests that
     // leaf.
     current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
-    const { state, time } = this.core
     const differing = state.entries.differingLeaves(answer.groups)
     for (const [leaf, sum] of differing) {
       // A sum of 0 means that the peer has no writes in this leaf of the hash tree, so there is
@@ -236,15 +237,16 @@ export class Comparisons {
       current.expected.set(leaf, { sum, hadOld })
     }
     const originId = answer.evidence?.originId
-    const { unfinished = [] } = answer
-    if (answer.request >= WANTS_COPIED) {
+    const { unfinished = [], awaited } = answer
+    if (answer.request >= WANTS_AWAITED) {
       const filledHere = allLeaves().filter((leaf) => state.entries.leafSum(leaf) !== 0).length
       const emptyThere = differing.size - current.leaves.length
-      current.report = { originId, unfinished, isSparse: emptyThere > filledHere / 2 }
+      current.report = { originId, unfinished, awaited, isSparse: emptyThere > filledHere / 2 }
     }
     const { history } = current
     const leaves = new Map([...differing].filter(([, sum]) => sum !== 0))
-    this.core.sources.offered(peer, { originId, history, leaves }, unfinished)
+    const added = state.entries.size - sizeBefore
+    this.core.sources.offered(peer, { originId, history, leaves }, added, current.report)
     if (current.wantsAll) current.leaves = allLeaves()
     this.askOrEnd(current)
   }

@@ -1,4 +1,5 @@
 import type { ReplicaHistory } from './history.ts'
+import { type CopyReport, InheritedCopy, vouchesFor } from './inherited-copy.ts'
 import type { Peers, ReplicaPeer } from './peers.ts'
 import type { ReplicaState } from './state.ts'
 import type { Write } from './write.ts'
@@ -31,25 +32,24 @@ interface Offer {
   readonly announced: Map<number, string>
 }
 
+type Shown = Pick<Offer, 'originId' | 'history' | 'leaves'>
+
+/**
+ * What we know about one peer as a replacement for a lost source.
+ * - `untried`: we have yet to compare with the peer.
+ * - `unproven`: every offered leaf has keys, but the peer has not vouched for the source. It may do
+ *   so once it has finished its own copy.
+ * - `ruled-out`: the peer was empty, or left offered leaves empty. New writes fill leaves too, and
+ *   would in time hide the loss, so the peer gets no second try.
+ */
+type Candidate = 'untried' | 'unproven' | 'ruled-out'
+
 interface LostSource {
   /** Undefined if the member went away before it had answered a comparison. */
   readonly offer: Offer | undefined
   /** The member's last checksum. */
   readonly sum: number
-  /**
-   * The peers that we have caught up with since the loss, and whether each may still replace the
-   * source once it has finished its own copy.
-   */
-  readonly tried: WeakMap<ReplicaPeer, boolean>
-}
-
-/** What a peer said about itself at the start of a comparison. */
-export interface CopyReport {
-  readonly originId: string | undefined
-  /** The members whose keys it has copied only in part. Releases up to 0.10 name none. */
-  readonly unfinished: readonly string[]
-  /** Whether most of our leaves were empty there, as they are at a peer with only new writes. */
-  readonly isSparse: boolean
+  readonly candidates: WeakMap<ReplicaPeer, Candidate>
 }
 
 /**
@@ -59,19 +59,36 @@ export interface CopyReport {
  *
  * In a busy store, some of the offer never arrives, because writes are replaced and tombstones end.
  * So it is also enough to catch up with a peer that reports having copied that member.
+ *
+ * Each member is in one of four states as a source:
+ *
+ *     new ── becomeOffering ──▶ offering ── becomeCopied ──▶ copied
+ *      │                           │
+ *      └─────── becomeLost ────────┴──▶ lost ── dismiss ──▶ (forgotten)
+ *
+ * Equal checksums take a new source straight to `copied`. A member that returns begins as a new
+ * source, and its earlier process stays lost until those keys have arrived.
  */
 export class CopySources {
+  /**
+   * True while `ready()` or a starting agent has asked for the cluster's keys, and has not got them.
+   * Only such a member makes others wait, so a loss at a long-running member delays no newcomer.
+   */
+  isWaiting = false
   private readonly state: ReplicaState
+  private readonly peers: Peers
+  /** The sources in the state `offering`. */
   private readonly offers = new WeakMap<ReplicaPeer, Offer>()
+  /** The sources in the state `lost`. */
   private readonly lost = new Map<string, LostSource>()
-  /** The unfinished copies of the peer that gave us most of our keys. Ours are no more complete. */
-  private inherited: { readonly from?: ReplicaPeer; names: readonly string[] } = { names: [] }
-  /** The latest period in which we kept up with each member, including members that have gone. */
+  /** The latest period in which we kept up with each `copied` source, even if it has gone. */
   private readonly copiedAt = new Map<string, { first: number; last: number }>()
+  private inherited = new InheritedCopy()
   private readonly now: () => number
 
-  constructor(state: ReplicaState, now: () => number) {
+  constructor(state: ReplicaState, peers: Peers, now: () => number) {
     this.state = state
+    this.peers = peers
     this.now = now
   }
 
@@ -80,8 +97,9 @@ export class CopySources {
     return this.lost.size > 0 || this.inherited.names.length > 0
   }
 
+  /** Our own lost sources, and the sources that the member we have copied still waits for. */
   get lostNames(): string[] {
-    return [...this.lost.keys()]
+    return [...new Set([...this.lost.keys(), ...this.awaitedByDonor()])]
   }
 
   /** Whether we have yet to copy this peer, or to look there for the keys of a lost source. */
@@ -90,28 +108,25 @@ export class CopySources {
   }
 
   isUntried(peer: ReplicaPeer): boolean {
-    for (const { tried } of this.lost.values()) if (!tried.has(peer)) return true
-    return false
+    for (const source of this.lost.values())
+      if (candidateOf(source, peer) === 'untried') return true
+    return this.awaitedByDonor().length > 0 && !this.inherited.hasTried(peer)
   }
 
-  /** Records the peer's first answer in a comparison. */
-  offered(
-    peer: ReplicaPeer,
-    { originId, history, leaves }: Pick<Offer, 'originId' | 'history' | 'leaves'>,
-    unfinished: readonly string[] = [],
-  ): void {
+  /**
+   * Records the peer's first answer in a comparison.
+   * @param added the number of new entries that came with that answer, as a small store's do
+   */
+  offered(peer: ReplicaPeer, shown: Shown, added: number, report: CopyReport | undefined): void {
     const { entries } = this.state
-    const emptyLeaves = [...leaves.keys()].filter((leaf) => entries.leafSum(leaf) === 0).length
-    if (emptyLeaves > entries.size) this.inherited = { from: peer, names: unfinished }
+    const emptyLeaves = [...shown.leaves.keys()].filter(
+      (leaf) => entries.leafSum(leaf) === 0,
+    ).length
+    if (emptyLeaves + added > entries.size - added) this.inherited = new InheritedCopy(peer, report)
     if (peer.isCopied) return
-    const before = this.offers.get(peer)
-    // A member can restart, and lose its keys, before gossip notices that it was gone.
-    if (before !== undefined && before.originId !== originId) this.interrupted(peer)
-    const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
-    const hadEmptyLeaves =
-      emptyLeaves > 0 || before?.hadEmptyLeaves === true || this.inherited.names.includes(peer.name)
-    const receivedAt = this.now()
-    this.offers.set(peer, { originId, history, leaves, hadEmptyLeaves, announced, receivedAt })
+    this.becomeOffering(peer, shown, emptyLeaves)
+    // A copy of large values ends with equal checksums, and should not wait for a further report.
+    if (report !== undefined) this.inherited.release(peer, report)
   }
 
   /** Records that these leaves have arrived. They may become empty later, when tombstones end. */
@@ -124,27 +139,30 @@ export class CopySources {
     if (this.state.entries.get(key) === undefined) this.offers.get(peer)?.announced.set(leaf, key)
   }
 
-  /** Records that the copy from this peer has ended without a complete comparison. */
-  interrupted(peer: ReplicaPeer): void {
+  /**
+   * Records that the copy from this peer has ended without a complete comparison. Returns true if
+   * the awaited keys have arrived nevertheless, as they do when a leaving member hands them over.
+   */
+  interrupted(peer: ReplicaPeer): boolean {
     const { name, isCopied, sum = 0 } = peer
-    const offer = this.offers.get(peer)
+    const source = { offer: this.offers.get(peer), sum, candidates: new WeakMap() }
     this.offers.delete(peer)
-    if (isCopied || this.lost.has(name) || this.lost.size >= MAX_LOST) return
-    const source = { offer, sum, tried: new WeakMap<ReplicaPeer, boolean>() }
-    // A leaving member may have handed us all its entries, although no comparison has finished.
-    if (!this.hasAll(source)) this.lost.set(name, source)
+    if (isCopied || this.lost.has(name)) return false
+    if (this.hasAll(source)) return true
+    this.becomeLost(name, source)
+    return false
   }
 
   left(peer: ReplicaPeer): void {
-    const { name, isCopied, sum = 0 } = peer
+    const { name, sum = 0 } = peer
+    const { donor } = this.inherited
+    const hasArrived = this.interrupted(peer)
     // An inherited partial copy is whole once we have all keys of its source. A source that has
     // restarted empty proves nothing, since it holds at most the same part.
-    const hadMore = !isCopied && sum !== 0 && sum !== this.inherited.from?.sum
-    const offer = this.offers.get(peer)
-    if (hadMore && !this.lost.has(name) && this.hasAll({ offer, sum })) this.dismiss(name)
-    this.interrupted(peer)
-    // Otherwise new members could pass these names on to each other for ever.
-    if (this.inherited.from === peer) this.inherited = { names: [] }
+    if (hasArrived && sum !== 0 && sum !== donor?.sum) this.inherited.close(name)
+    // The donor's unfinished copies end with it, or new members could pass them on for ever.
+    if (peer === donor) this.inherited = new InheritedCopy()
+    else this.inherited.retry()
   }
 
   /**
@@ -152,35 +170,22 @@ export class CopySources {
    * @param report undefined if we have not asked for it, or have only seen equal checksums
    */
   caughtUp(peer: ReplicaPeer, report?: CopyReport): void {
-    this.offers.delete(peer)
-    const hasKeys = peer.sum !== 0
-    if (hasKeys) this.noteCopied(peer.name)
-    // A peer whose own copy has not begun, or broke off, is no evidence that the rest has arrived.
-    const mayHaveRest = (name: string): boolean =>
-      hasKeys && report !== undefined && !report.isSparse && !report.unfinished.includes(name)
-    this.inherited.names = this.inherited.names.filter((name) => !mayHaveRest(name))
+    this.becomeCopied(peer)
+    if (report !== undefined) this.inherited.caughtUp(peer, report)
     for (const [name, source] of this.lost) {
-      const { offer, tried } = source
-      // New writes fill empty leaves too, and would in time hide the loss. So a peer that has once
-      // left some leaves empty gets no second try.
-      const isFilled = tried.get(peer) !== false && (offer === undefined || this.hasFilled(offer))
-      // An answer can end in the middle of a leaf, which then only looks filled.
-      const mayBeCut = offer === undefined || (offer.hadEmptyLeaves && offer.leaves.size > 0)
-      const isBack = offer?.originId !== undefined && offer.originId === report?.originId
-      const isReplaced = isFilled && (mayHaveRest(name) || !mayBeCut)
-      const mayReplace = isFilled && hasKeys
-      if (isReplaced || isBack || this.hasAll(source)) this.dismiss(name)
-      else if (report !== undefined || !mayReplace) tried.set(peer, mayReplace)
+      const outcome = this.tryCandidate(name, source, peer, report)
+      if (outcome === 'recovered') this.dismiss(name)
+      else source.candidates.set(peer, outcome)
     }
   }
 
   /** Lists the members that we have copied, except those that have returned with keys that we lack. */
-  copied(peers: Peers): CopiedMember[] {
+  copied(): CopiedMember[] {
     // The keys that we lack may have reached those members since we copied them.
     if (this.lost.size > 0) return []
     const age = (at: number): number => Math.max(0, Math.floor(this.now() - at))
     return [...this.copiedAt]
-      .filter(([name]) => peers.get(name)?.isCopied !== false)
+      .filter(([name]) => this.peers.get(name)?.isCopied !== false)
       .map(([name, { first, last }]) => ({ name, firstMs: age(first), lastMs: age(last) }))
   }
 
@@ -198,33 +203,46 @@ export class CopySources {
   }
 
   /** Lists the members, running or lost, whose keys we have copied only in part. */
-  unfinished(peers: Peers): string[] {
+  unfinished(): string[] {
     const isUnmet = (offer?: Offer): boolean => offer !== undefined && !this.hasReceived(offer)
     return [
       ...this.inherited.names,
-      ...this.lostNames.filter((name) => isUnmet(this.lost.get(name)?.offer)),
-      ...peers.all.filter((peer) => isUnmet(this.offers.get(peer))).map(({ name }) => name),
+      ...[...this.lost.keys()].filter((name) => isUnmet(this.lost.get(name)?.offer)),
+      ...this.peers.all.filter((peer) => isUnmet(this.offers.get(peer))).map(({ name }) => name),
     ]
+  }
+
+  /** Lists the unfinished copies that a member which copies our keys must wait for too. */
+  awaited(): string[] {
+    if (!this.isWaiting) return []
+    // Our donor may have crashed unnoticed. Other running members are at most a few writes ahead.
+    const names = new Set([...this.lostNames, this.inherited.donor?.name])
+    return this.unfinished().filter((name) => names.has(name))
   }
 
   /** Stops waiting for the keys of a lost source. Returns whether we were waiting for them. */
   dismiss(name: string): boolean {
-    this.inherited.names = this.inherited.names.filter((each) => each !== name)
-    return this.lost.delete(name)
+    const wasAwaited = this.lostNames.includes(name)
+    this.inherited.close(name)
+    this.lost.delete(name)
+    return wasAwaited
   }
 
-  /** Whether our own entries show that the source's keys have arrived, in whatever way. */
-  private hasAll({ offer, sum }: Omit<LostSource, 'tried'>): boolean {
-    const { entries } = this.state
-    if (offer === undefined) return sum === 0 || sum === entries.total
-    if (this.hasReceived(offer)) return true
-    const rest = [...offer.leaves]
-    const hasRest = rest.length > 0 && rest.every(([leaf, each]) => entries.leafSum(leaf) === each)
-    // The last checksum may come from a source that has restarted empty, and copied our part.
-    return (hasRest || sum === entries.total) && this.hasFilled(offer)
+  private becomeOffering(peer: ReplicaPeer, shown: Shown, emptyLeaves: number): void {
+    const before = this.offers.get(peer)
+    // A member can restart, and lose its keys, before gossip notices that it was gone.
+    if (before !== undefined && before.originId !== shown.originId) this.interrupted(peer)
+    const announced = this.offers.get(peer)?.announced ?? new Map<number, string>()
+    const hadEmptyLeaves =
+      emptyLeaves > 0 || before?.hadEmptyLeaves === true || this.inherited.names.includes(peer.name)
+    this.offers.set(peer, { ...shown, hadEmptyLeaves, announced, receivedAt: this.now() })
   }
 
-  private noteCopied(name: string): void {
+  private becomeCopied(peer: ReplicaPeer): void {
+    const { name, sum } = peer
+    this.offers.delete(peer)
+    // Keeping up with an empty member says nothing about the keys that it gets later.
+    if (sum === 0) return
     const { copiedAt } = this
     const last = this.now()
     const before = copiedAt.get(name)
@@ -233,6 +251,52 @@ export class CopySources {
     copiedAt.delete(name)
     const [oldest] = copiedAt.set(name, { first, last }).keys()
     if (copiedAt.size > MAX_COPIED) copiedAt.delete(oldest)
+  }
+
+  private becomeLost(name: string, source: LostSource): void {
+    if (this.lost.size < MAX_LOST) this.lost.set(name, source)
+  }
+
+  /** Decides what having all writes of a peer means for the keys of a lost source. */
+  private tryCandidate(
+    name: string,
+    source: LostSource,
+    peer: ReplicaPeer,
+    report: CopyReport | undefined,
+  ): Candidate | 'recovered' {
+    const { offer } = source
+    const candidate = candidateOf(source, peer)
+    const isSameProcess = offer?.originId !== undefined && offer.originId === report?.originId
+    if (isSameProcess || this.hasAll(source)) return 'recovered'
+    if (candidate === 'ruled-out') return candidate
+    if (offer !== undefined) {
+      if (!this.hasFilled(offer)) return 'ruled-out'
+      // An answer can end in the middle of an empty leaf, which then only looks filled. Without
+      // such a leaf, the peer need not vouch for the source.
+      if (!offer.hadEmptyLeaves || offer.leaves.size === 0) return 'recovered'
+    }
+    if (peer.sum === 0) return 'ruled-out'
+    if (report === undefined) return candidate
+    return vouchesFor(name, peer, report) ? 'recovered' : 'unproven'
+  }
+
+  private awaitedByDonor(): string[] {
+    if (!this.isWaiting) return []
+    const { peers, state } = this
+    return this.inherited.awaited(
+      (name) => name === state.self.name || peers.get(name) !== undefined,
+    )
+  }
+
+  /** Whether our own entries show that the source's keys have arrived, in whatever way. */
+  private hasAll({ offer, sum }: LostSource): boolean {
+    const { entries } = this.state
+    if (offer === undefined) return sum === 0 || sum === entries.total
+    if (this.hasReceived(offer)) return true
+    const rest = [...offer.leaves]
+    const hasRest = rest.length > 0 && rest.every(([leaf, each]) => entries.leafSum(leaf) === each)
+    // The last checksum may come from a source that has restarted empty, and copied our part.
+    return (hasRest || sum === entries.total) && this.hasFilled(offer)
   }
 
   /**
@@ -258,4 +322,8 @@ export class CopySources {
       [...announced.values()].every((key) => entries.get(key) !== undefined)
     )
   }
+}
+
+function candidateOf({ candidates }: LostSource, peer: ReplicaPeer): Candidate {
+  return candidates.get(peer) ?? 'untried'
 }

@@ -60,7 +60,7 @@ export class ReplicaCore {
     this.effects = effects
     this.random = random
     this.clock = new Clock(settings.maxSkewMs)
-    this.sources = new CopySources(state, () => this.at.now)
+    this.sources = new CopySources(state, peers, () => this.at.now)
   }
 
   get time(): number {

@@ -3,6 +3,7 @@ import {
   type KvMessage,
   type MessageOf,
   type Responder,
+  WANTS_AWAITED,
   WANTS_COPIED,
   WANTS_EVIDENCE,
 } from '../wire/message.ts'
@@ -103,10 +104,20 @@ export class ReplicaResponder {
     const seen = wantsHistory ? history.list() : []
     const responder = this.evidence(request)
     const evidence = responder && { ...responder, writes: this.firstWrites(sums) }
-    const { peers, sources } = this.core
-    const copied = request >= WANTS_COPIED ? sources.copied(peers) : undefined
-    const unfinished = copied && sources.unfinished(peers)
-    return { type: 'differences', request, groups, history: seen, evidence, copied, unfinished }
+    const { sources } = this.core
+    const copied = request >= WANTS_COPIED ? sources.copied() : undefined
+    const unfinished = copied && sources.unfinished()
+    const awaited = request >= WANTS_AWAITED ? sources.awaited() : undefined
+    return {
+      type: 'differences',
+      request,
+      groups,
+      history: seen,
+      evidence,
+      copied,
+      unfinished,
+      awaited,
+    }
   }
 
   /**

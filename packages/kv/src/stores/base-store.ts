@@ -91,6 +91,7 @@ export abstract class BaseStore implements AsyncDisposable {
       })
       this.readiness = new Readiness(list, {
         progress: () => this.copyProgress(),
+        setWaiting: (isWaiting) => this.setWaiting?.(isWaiting),
         isFull: () => this.stats().full,
         checkOpen: () => this.checkOpen(),
       })
@@ -120,6 +121,9 @@ export abstract class BaseStore implements AsyncDisposable {
   abstract stats(): KvStats
 
   abstract copyProgress(): CopyProgress
+
+  /** Sets `CopySources.isWaiting`. The Go example's protocol cannot pass a wait on to others. */
+  setWaiting?(isWaiting: boolean): void
 
   list({ prefix = '', limit = 100, after }: ListOptions = {}): KeyPage {
     checkPrefix(prefix)

@@ -6,6 +6,8 @@ import { NativeStore } from './native-store.ts'
 /** What a starting agent needs to know about its store, beyond the public interface. */
 export interface CopyView {
   progress(): CopyProgress
+  /** Says whether the agent still waits for keys. Members that copy from it then wait too. */
+  setWaiting(isWaiting: boolean): void
   /** Whether the store has read enough clocks to compute expiry times, given this many peers. */
   isClockChecked(peers: number): boolean
   /** Gives up on the keys of a member that went away. Returns whether they were awaited. */
@@ -16,6 +18,7 @@ export function copyViewOf(store: KeyValueStore): CopyView {
   if (!(store instanceof NativeStore)) {
     return {
       progress: () => progressFromStats(store),
+      setWaiting: () => undefined,
       isClockChecked: () => true,
       dismiss: () => false,
     }
@@ -24,6 +27,7 @@ export function copyViewOf(store: KeyValueStore): CopyView {
   const { clock, sources } = driver.replica
   return {
     progress: () => store.copyProgress(),
+    setWaiting: (isWaiting) => store.setWaiting(isWaiting),
     isClockChecked: (peers) => clock.isChecked(driver.instant(), peers),
     dismiss: (member) => sources.dismiss(member),
   }

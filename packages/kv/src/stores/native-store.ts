@@ -251,6 +251,10 @@ export class NativeStore extends BaseStore implements KvStore {
     return this.replica.copyProgress(this.driver.instant())
   }
 
+  override setWaiting(isWaiting: boolean): void {
+    this.replica.sources.isWaiting = isWaiting
+  }
+
   protected async stop(): Promise<void> {
     this.unreadable?.close()
     await this.detach?.()

@@ -31,6 +31,7 @@ export function searchMsOf({ internal, settings }: Memberlist): number {
 
 interface Store {
   progress(): CopyProgress
+  setWaiting(isWaiting: boolean): void
   isFull(): boolean
   /** @throws KvError ERR_KV_CLOSED */
   checkOpen(): void
@@ -55,10 +56,14 @@ export class Readiness {
     this.machine ??= new CopyMachine(searchMsOf(this.list))
     for (;;) {
       this.checkRunning(signal)
+      this.store.setWaiting(true)
       const progress = this.store.progress()
       const { isJoining } = this.list.internal
       const phase = this.machine.update(performance.now(), progress, isJoining, searchMs)
-      if (phase === 'copied' || phase === 'alone') return phase
+      if (phase === 'copied' || phase === 'alone') {
+        this.store.setWaiting(false)
+        return phase
+      }
       const awaited = phase === 'interrupted' ? progress.lost : progress.awaited
       if (awaited.length > 0 && this.store.isFull()) throw fullError(awaited)
       if (performance.now() >= deadline) throw timeoutError(timeoutMs, phase, awaited)

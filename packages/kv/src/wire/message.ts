@@ -25,6 +25,8 @@ const VERSION = 1
 export const WANTS_EVIDENCE = 2 ** 41
 /** Adding this to the number of a `compare` also asks for `copied`. Releases up to 0.10 ignore that. */
 export const WANTS_COPIED = 2 ** 42
+/** Adding this instead also asks for `awaited`. Release 0.11 takes it for `WANTS_COPIED`. */
+export const WANTS_AWAITED = 2 ** 43
 
 const numbers = list(uint())
 
@@ -89,6 +91,8 @@ const bodies = {
     ),
     /** The members whose keys the responder has copied only in part. It comes with `copied`. */
     unfinished: optional(list(text(kvLimits.nameBytes))),
+    /** The unfinished copies that keep the responder from being ready. */
+    awaited: optional(list(text(kvLimits.nameBytes))),
   }),
   /**
    * Asks for the writes that the sender lacks in some leaves of the hash tree. For each leaf, it

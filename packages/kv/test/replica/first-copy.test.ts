@@ -34,6 +34,7 @@ function scene(seed, { holders = 1, keys = keysOf(seed, 80), bytes = () => 50_00
       act()
       world.run(20)
       phases = newcomers.map((node, index) => {
+        node.replica.sources.isWaiting = true
         const progress = node.replica.copyProgress(node.instant)
         const phase = machines[index].update(world.now, progress, false)
         if (isYes(phase)) expect(held(node)).toBe(count)

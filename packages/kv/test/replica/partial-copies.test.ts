@@ -72,7 +72,7 @@ it('a copy of a partial copy stays unfinished if the emptied source leaves with 
   replica.memberUp(instant, source.name)
   replica.peers.get(source.name).sum = replica.state.entries.total
   replica.memberDown(instant, source.name)
-  expect(replica.sources.unfinished(replica.peers)).toEqual([source.name])
+  expect(replica.sources.unfinished()).toEqual([source.name])
 })
 
 describe('A source that goes away before a comparison has finished is not missed', () => {
@@ -159,4 +159,17 @@ describe('Members that copied from another new member, and never got the offer o
     expect(late.map(held)).toEqual([spread.length, spread.length])
     expect(late.flatMap(lost)).toEqual([])
   })
+})
+
+it('a partial copy that fits into the first answer is not passed on as whole', () => {
+  const { world, source, others, copyPart } = scene(spread, 1)
+  source.write('large', new Uint8Array(200_000))
+  world.run(100)
+  copyPart(others[0])
+  source.crash()
+  world.run(2_000)
+  others[1].restart()
+  for (const { replica } of others) replica.sources.isWaiting = true
+  world.run(10_000)
+  expect(lost(others[1])).toEqual([source.name])
 })

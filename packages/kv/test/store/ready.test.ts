@@ -160,6 +160,35 @@ describe('ready() during a long copy', () => {
     expect(await readiness(cluster, newcomer.store)).toMatchObject({ outcome: 'copied', keys: 100 })
   })
 
+  it('times out at a further member that has copied the half copy, until the source is back', async () => {
+    const { cluster, cut, start, source, newcomer } = await copying()
+    cut.add('host1')
+    source.list.announce({ map: false })
+    await readiness(cluster, newcomer.store, { timeoutMs: 1_000 })
+    const next = await start(3, openNativeStore())
+    await next.join(2)
+    const { error } = await readiness(cluster, next.store, { timeoutMs: 8_000 })
+    expect(error).toMatchObject({ code: 'ERR_KV_TIMEOUT', data: { awaited: ['host1'] } })
+    cut.clear()
+    source.list.announce({ map: true })
+    expect(await readiness(cluster, next.store)).toMatchObject({ outcome: 'copied', keys: 100 })
+  })
+
+  it('resolves at a further member if the member that it copies was ready before it lost a source', async () => {
+    const { cluster, cut, start } = virtualHosts()
+    const [source, running, next] = await Promise.all(
+      [1, 2, 3].map((host) => start(host, openNativeStore())),
+    )
+    await readiness(cluster, running.store)
+    await cluster.finish(fill(source.store, 100, 50_000))
+    await source.join(2)
+    await cluster.until(() => running.store.stats().keys > 0)
+    cut.add('host1')
+    await source.stop()
+    await next.join(2)
+    expect((await readiness(cluster, next.store)).outcome).toBe('copied')
+  })
+
   it('does not resolve with "alone" if the only member it was copying from has left', async () => {
     const { cluster, cut, source, newcomer } = await copying()
     cut.add('host1')

@@ -69,6 +69,7 @@ export class FirstCopy implements Disposable {
   begin(graceMs: number, searchMs = graceMs): void {
     const now = performance.now()
     this.isSettled = false
+    this.view.setWaiting(true)
     this.waitsUntil = now + httpLimits.firstCopyMs
     this.graceUntil = now + graceMs
     this.beganEmpty = this.store.stats().keys === 0
@@ -169,6 +170,7 @@ export class FirstCopy implements Disposable {
       // An agent that is still alone after `firstCopyMs` is the cluster's first member. Members
       // that join later must not delay its requests.
       this.isSettled = phase === 'copied' || (phase === 'alone' && isLate)
+      this.view.setWaiting(!this.isSettled)
     }
   }
 

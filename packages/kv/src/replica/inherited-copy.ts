@@ -1,0 +1,90 @@
+import type { ReplicaPeer } from './peers.ts'
+
+/** What a peer said about itself at the start of a comparison. */
+export interface CopyReport {
+  readonly originId: string | undefined
+  /** The members whose keys it has copied only in part. Releases up to 0.10 name none. */
+  readonly unfinished: readonly string[]
+  /** The unfinished copies that keep the peer from being ready. Undefined up to release 0.11. */
+  readonly awaited: readonly string[] | undefined
+  /** Whether most of our leaves were empty there, as they are at a peer with only new writes. */
+  readonly isSparse: boolean
+}
+
+/**
+ * Whether a peer may have all keys of the named source. A peer whose own copy has not begun, or
+ * broke off, is no evidence that the rest has arrived.
+ */
+export function vouchesFor(name: string, { sum }: ReplicaPeer, report: CopyReport): boolean {
+  return sum !== 0 && !report.isSparse && !report.unfinished.includes(name)
+}
+
+/**
+ * What the donor's unfinished copy of a source means for us. In every state, we do not vouch for
+ * that source.
+ * - `awaited`: the donor waits for the source's keys, and so do we.
+ * - `awaited-if-gone`: the donor runs 0.11, and does not say whether it waits. It also names running
+ *   members that are only a few writes ahead, so we wait only for a source that has gone.
+ * - `released`: the donor does not wait, or another peer is sending us the rest.
+ */
+type Gap = 'awaited' | 'awaited-if-gone' | 'released'
+
+/**
+ * The unfinished copies of the donor, which is the peer that gave us most of our keys. Our copy is
+ * no more complete than the donor's, although we may never have met its sources.
+ */
+export class InheritedCopy {
+  readonly donor: ReplicaPeer | undefined
+  /** By source. No gap is added or awaited again, so a late report cannot undo `close`. */
+  private readonly gaps = new Map<string, Gap>()
+  /** The peers that we have caught up with in a comparison, since a member last went away. */
+  private tried = new WeakSet<ReplicaPeer>()
+
+  constructor(donor?: ReplicaPeer, report?: CopyReport) {
+    this.donor = donor
+    for (const name of report?.unfinished ?? []) this.gaps.set(name, gapOf(name, report?.awaited))
+  }
+
+  get names(): string[] {
+    return [...this.gaps.keys()]
+  }
+
+  awaited(isRunning: (name: string) => boolean): string[] {
+    return [...this.gaps]
+      .filter(([name, gap]) => gap === 'awaited' || (gap === 'awaited-if-gone' && !isRunning(name)))
+      .map(([name]) => name)
+  }
+
+  hasTried(peer: ReplicaPeer): boolean {
+    return this.tried.has(peer)
+  }
+
+  /** Follows a peer's report. We must either have that peer's keys, or be waiting for them. */
+  release(peer: ReplicaPeer, report: CopyReport): void {
+    const { unfinished, awaited = unfinished } = report
+    for (const name of this.names) {
+      const isOver = peer === this.donor ? !awaited.includes(name) : vouchesFor(name, peer, report)
+      if (isOver) this.gaps.set(name, 'released')
+    }
+  }
+
+  caughtUp(peer: ReplicaPeer, report: CopyReport): void {
+    this.tried.add(peer)
+    this.release(peer, report)
+    for (const name of this.names) if (vouchesFor(name, peer, report)) this.close(name)
+  }
+
+  /** Asks all peers again, because a member that has left may have handed them its keys. */
+  retry(): void {
+    this.tried = new WeakSet()
+  }
+
+  close(name: string): void {
+    this.gaps.delete(name)
+  }
+}
+
+function gapOf(name: string, awaited: CopyReport['awaited']): Gap {
+  if (awaited === undefined) return 'awaited-if-gone'
+  return awaited.includes(name) ? 'awaited' : 'released'
+}
