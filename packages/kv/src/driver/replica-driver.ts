@@ -8,6 +8,8 @@ import type {
   SendToken,
 } from '../replica/effects.ts'
 import { decodeMeta, type ReplicaMeta } from '../replica/meta.ts'
+import type { ReplicaPeer } from '../replica/peers.ts'
+import { Undelivered } from '../replica/repeats.ts'
 import { Replica } from '../replica/replica.ts'
 import type { Write } from '../replica/write.ts'
 import type { KvSettings } from '../settings.ts'
@@ -17,7 +19,6 @@ import { decodeRecord } from '../wire/write.ts'
 import { migrate } from './migration.ts'
 import { type CancelTimer, type KvRuntime, systemRuntime } from './runtime.ts'
 import { type BatchSource, Saver } from './saver.ts'
-import { Undelivered } from './undelivered.ts'
 
 interface Listener {
   onEvent(event: ReplicaEvent): void
@@ -33,6 +34,12 @@ export const MAP_HANDLER = 'hearsay:map'
  */
 export type Send = (member: string, message: Uint8Array) => Promise<unknown>
 
+/**
+ * Sends a message without waiting for a reply. It stays in order with all other messages to that
+ * member.
+ */
+export type SendOneWay = (member: string, message: Uint8Array) => void
+
 /** Connects a `Replica`, which does no I/O, to a clock, timers, its storage and the network. */
 export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> {
   readonly replica: Replica
@@ -45,7 +52,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   onSourceLost: ((member: string) => void) | undefined
   /** The links' measure of progress, which `start` sets. See `ReplicaEffects.stalledMs`. */
   stalledMs = (_member: string): number => Number.POSITIVE_INFINITY
-  readonly undelivered = new Undelivered()
+  private readonly undelivered = new Undelivered()
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
   private readonly timers = new Set<CancelTimer>()
@@ -148,6 +155,14 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     if (token === undefined && !this.undelivered.add(member, bytes)) return
     this.undelivered.sentData(member, bytes)
     void this.deliver(member, bytes, token)
+  }
+
+  /** Sends all queued pushes to these peers, without waiting for earlier pushes to finish. */
+  drain(peers: readonly ReplicaPeer[], send: SendOneWay): void {
+    this.replica.pushes.drain(peers, (member, bytes) => {
+      this.undelivered.sentData(member, bytes)
+      send(member, bytes)
+    })
   }
 
   setTimer(timer: ReplicaTimer, delayMs: number): void {

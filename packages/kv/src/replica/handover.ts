@@ -3,6 +3,7 @@ import type { MessageOf } from '../wire/message.ts'
 import { type ReplicaCore, STALL_MS } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
+import { worthAnnouncing } from './repeats.ts'
 import type { Write } from './write.ts'
 
 /**
@@ -143,13 +144,8 @@ export function isNeeded({ state, time }: ReplicaCore, { key }: Write): boolean 
   return held !== undefined && (held.hasValue || !state.isForgotten(held, time))
 }
 
-/**
- * Asks a member to confirm these writes, or to fetch them. The writes of a slow answer are left out,
- * because their announcements would compete with them for the line.
- */
+/** Asks a member to confirm these writes, or to fetch them. */
 export function announce(core: ReplicaCore, member: string, given: readonly Write[]): void {
-  const isSlow = core.peers.get(member)?.answerSize.isSlow(core.at.now) === true
-  const underWay = new Set(isSlow ? core.writesUnderWay(member) : [])
-  const writes = given.filter((write) => !underWay.has(write)).map((write) => write.withoutValue())
+  const writes = worthAnnouncing(core, member, given).map((write) => write.withoutValue())
   if (writes.length > 0) core.send(member, { type: 'push', toConfirm: [...writes.keys()], writes })
 }

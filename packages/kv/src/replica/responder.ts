@@ -11,9 +11,10 @@ import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '.
 import type { AnswerSize } from './answer-size.ts'
 import type { Batches } from './batches.ts'
 import type { WriteConfirmations } from './confirmations.ts'
-import type { PendingAnswer, ReplicaCore, ReplicaRequest } from './core.ts'
+import type { ReplicaCore, ReplicaRequest } from './core.ts'
 import { LEAVES_OF_GROUP } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
+import { unanswered } from './repeats.ts'
 import type { Write } from './write.ts'
 
 /**
@@ -64,23 +65,7 @@ export class ReplicaResponder {
     answering.delete(member)
     if (peer === undefined || pending === undefined) return
     peer.answerSize.finished(this.core.at.now, isDelivered)
-    // A peer repeats its request while our answer crosses a slow line. If the link has stalled
-    // instead, the answer was probably lost, and the repetition needs a new one.
-    const requests = this.core.isMoving(member) ? this.unanswered(pending) : pending.waiting
-    for (const next of requests) this.answer(peer, next)
-  }
-
-  /** Returns the waiting requests, without what the finished answer has already covered. */
-  private unanswered({ request, writes, waiting }: PendingAnswer): ReplicaRequest[] {
-    const { entries } = this.core.state
-    return waiting.flatMap((next): ReplicaRequest[] => {
-      if (next.type !== 'fetch') {
-        return request.type === next.type && request.request === next.request ? [] : [next]
-      }
-      const sent = new Set<Write | undefined>(writes)
-      const keys = next.keys.filter((key) => !sent.has(entries.get(key)))
-      return keys.length > 0 ? [{ type: 'fetch', keys }] : []
-    })
+    for (const next of unanswered(this.core, member, pending)) this.answer(peer, next)
   }
 
   private answerTo(message: ReplicaRequest, limit: AnswerSize): KvMessage {

@@ -1,5 +1,5 @@
 import { AckWaiters } from '../driver/ack-waiters.ts'
-import { ReplicaDriver, type Send } from '../driver/replica-driver.ts'
+import { ReplicaDriver, type Send, type SendOneWay } from '../driver/replica-driver.ts'
 import type { KvRuntime } from '../driver/runtime.ts'
 import { WriteBarrier } from '../driver/write-barrier.ts'
 import type { CopyProgress } from '../replica/copy-machine.ts'
@@ -24,12 +24,6 @@ export interface StoreHost extends KvRuntime {
   changed(key: string, value: Uint8Array | undefined, isNewKey: boolean): void
   warn(warning: KvWarning): void
 }
-
-/**
- * Sends a message without waiting for a reply. It stays in order with all other messages to that
- * member.
- */
-export type SendOneWay = (member: string, message: Uint8Array) => void
 
 export interface EmbeddedWriteOptions {
   /** The key's time to live. With 0, the key never expires. */
@@ -121,10 +115,7 @@ export class EmbeddedStore {
     sendOneWay: SendOneWay,
     stalledMs?: (member: string) => number,
   ): Pick<ReplicaDriver, 'present' | 'absent' | 'heard'> {
-    this.sendOneWay = (member, bytes) => {
-      this.driver.undelivered.sentData(member, bytes)
-      sendOneWay(member, bytes)
-    }
+    this.sendOneWay = sendOneWay
     this.driver.start(name, send, stalledMs)
     return this.driver
   }
@@ -179,9 +170,9 @@ export class EmbeddedStore {
     const peer = member === undefined ? undefined : replica.peers.get(member)
     if (member === undefined) {
       this.sentMark = mark
-      replica.pushes.drain(replica.peers.pushTargets, this.sendOneWay)
+      this.driver.drain(replica.peers.pushTargets, this.sendOneWay)
     } else if (peer !== undefined && peer.pushed < replica.pushes.count) {
-      replica.pushes.drain([peer], this.sendOneWay)
+      this.driver.drain([peer], this.sendOneWay)
     }
   }
 

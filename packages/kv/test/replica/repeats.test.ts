@@ -1,41 +1,55 @@
-import { setImmediate } from 'node:timers/promises'
-import { expect, it } from 'vitest'
-import { ReplicaDriver } from '../../src/driver/replica-driver.ts'
+import { describe, expect, it } from 'vitest'
 import { kvLimits } from '../../src/limits.ts'
-import { defaultKvSettings } from '../../src/settings.ts'
-import { encodeMessage } from '../../src/wire/message.ts'
+import { sender } from './sender.ts'
 
-/** A replica with 2 MB of small values, whose link to "b" moves but has delivered nothing yet. */
-async function sender() {
-  let now = 0
-  const clock = { now: () => now, wallNow: () => 1_800_000_000_000, after() {}, defer() {} }
-  const driver = await ReplicaDriver.open(defaultKvSettings, undefined, {
-    clock,
-    random: () => 0.5,
+it('a long message is repeated to a member only after the original was delivered or lost', async () => {
+  const { finish, send } = await sender(0)
+  expect(send('b', Buffer.alloc(2_000, 1))).toHaveLength(1)
+  expect(send('b', Buffer.alloc(2_000, 1))).toHaveLength(0)
+  expect(send('c', Buffer.alloc(2_000, 1))).toHaveLength(1)
+  expect(send('b', Buffer.alloc(2_000, 2))).toHaveLength(1)
+  await finish()
+  expect(send('b', Buffer.alloc(2_000, 1))).toHaveLength(1)
+})
+
+it('a short message is repeated while the original is on its way', async () => {
+  const { send } = await sender(0)
+  send('b', Buffer.alloc(100))
+  expect(send('b', Buffer.alloc(100))).toHaveLength(1)
+})
+
+const lack = (request) => ({ type: 'lack', request, room: 0, leaves: [] })
+const fetchOf = (key) => ({ type: 'fetch', keys: [key] })
+
+describe.each([
+  ['leaves', lack(1), lack(2)],
+  ['values', fetchOf('key 0'), fetchOf('key 1')],
+])('A request for %s that arrives while an answer is on its way', (_, first, other) => {
+  it.each([
+    ['gets no answer if it is a repetition', first, 0, 0],
+    ['is answered if it is new', other, 0, 1],
+    ['is answered again if the link has stalled', first, 10_000, 1],
+  ])('%s', async (_name, second, stalledMs, answers) => {
+    const { finish, hear, link } = await sender(2)
+    link.stalledMs = () => stalledMs
+    hear(first)
+    hear(second)
+    expect(await finish()).toHaveLength(answers)
   })
-  const sent = []
-  const send = (_member, bytes) => new Promise((deliver) => sent.push({ bytes, deliver }))
-  driver.start('a', send, () => 0)
-  const keys = Array.from({ length: 200 }, (_, index) => `key ${index}`)
-  const writes = keys.map((key) =>
-    driver.replica.write(driver.instant(), key, new Uint8Array(10_000), { ttlMs: 0, acks: 0 }),
-  )
-  driver.saver.save()
-  await setImmediate()
-  driver.present('b')
-  const sentBy = (act) => {
-    sent.length = 0
-    act()
-    return [...sent]
+})
+
+it('repeats an undelivered announcement behind much data that was sent one way', async () => {
+  const { announce, driver, write } = await sender()
+  announce()
+  // The first push is still under way, so the second one is queued.
+  for (const bytes of [1, 90_000]) {
+    write(`${bytes}`, bytes)
+    driver.saver.save()
   }
-  return {
-    announce: (count = 200) =>
-      sentBy(() => driver.replica.announce(driver.instant(), 'b', writes.slice(0, count))),
-    fetch: (count = 200) =>
-      sentBy(() => driver.heard('b', encodeMessage({ type: 'fetch', keys: keys.slice(0, count) }))),
-    wait: (ms) => (now += ms),
-  }
-}
+  expect(announce()).toHaveLength(0)
+  driver.drain(driver.replica.peers.all, () => {})
+  expect(announce()).toHaveLength(1)
+})
 
 it.each([
   ['once behind much data', 50, [1, 0]],
@@ -58,10 +72,9 @@ it.each([
 })
 
 it('does not send a distant peer longer answers of values that pushes also carry', async () => {
-  const { fetch, wait } = await sender()
-  const [first] = fetch()
+  const { fetch, finish, wait } = await sender()
+  fetch()
   wait(150)
-  first.deliver(true)
-  await setImmediate()
-  expect(fetch()[0].bytes.length).toBeLessThanOrEqual(kvLimits.messageBytes)
+  await finish()
+  expect(fetch()[0].length).toBeLessThanOrEqual(kvLimits.messageBytes)
 })

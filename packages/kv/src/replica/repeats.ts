@@ -1,0 +1,74 @@
+// A replica repeats requests and announcements until they are answered. On a slow line, the copies
+// would queue up faster than the line can carry them. This file decides which ones are left out:
+//
+// - While the original is on its way, only its sender can know that: `Undelivered`.
+// - While the answer is on its way, only the responder can: `unanswered` and `worthAnnouncing`.
+
+import { Buffer } from 'node:buffer'
+import type { PendingAnswer, ReplicaCore, ReplicaRequest } from './core.ts'
+import type { Write } from './write.ts'
+
+/** A smaller message fits into one packet, so repeating it costs little. */
+const MIN_TRACKED_BYTES = 1_024
+/** Repeating a message also costs little beside data of this many times its size. */
+const DATA_FACTOR = 8
+
+/** Remembers the long messages that are still on their way. */
+export class Undelivered {
+  private readonly byMember = new Map<string, Set<Uint8Array>>()
+
+  /** Records a message. Returns false if an equal message is already on its way to the member. */
+  add(member: string, message: Uint8Array): boolean {
+    if (message.length < MIN_TRACKED_BYTES) return true
+    const messages = this.byMember.get(member) ?? new Set()
+    for (const other of messages) {
+      if (other.length === message.length && Buffer.compare(other, message) === 0) return false
+    }
+    this.byMember.set(member, messages.add(message))
+    return true
+  }
+
+  /**
+   * Lets pending messages be sent again after much larger data. Only an announcement that travels
+   * behind the writes can get them confirmed.
+   */
+  sentData(member: string, data: Uint8Array): void {
+    for (const message of this.byMember.get(member) ?? []) {
+      if (DATA_FACTOR * message.length <= data.length) this.delete(member, message)
+    }
+  }
+
+  delete(member: string, message: Uint8Array): void {
+    const messages = this.byMember.get(member)
+    if (messages?.delete(message) === true && messages.size === 0) this.byMember.delete(member)
+  }
+}
+
+/** Returns the member's waiting requests, without what our finished answer has covered. */
+export function unanswered(
+  core: ReplicaCore,
+  member: string,
+  { request, writes, waiting }: PendingAnswer,
+): readonly ReplicaRequest[] {
+  // If the link has stalled, the answer was probably lost, and a repetition needs a new one.
+  if (!core.isMoving(member)) return waiting
+  return waiting.flatMap((next): ReplicaRequest[] => {
+    if (next.type !== 'fetch') {
+      return request.type === next.type && request.request === next.request ? [] : [next]
+    }
+    const sent = new Set<Write | undefined>(writes)
+    const keys = next.keys.filter((key) => !sent.has(core.state.entries.get(key)))
+    return keys.length > 0 ? [{ type: 'fetch', keys }] : []
+  })
+}
+
+/** Leaves out the writes of a slow answer, whose announcements would compete with it for the line. */
+export function worthAnnouncing(
+  core: ReplicaCore,
+  member: string,
+  writes: readonly Write[],
+): readonly Write[] {
+  if (core.peers.get(member)?.answerSize.isSlow(core.at.now) !== true) return writes
+  const underWay = new Set(core.writesUnderWay(member))
+  return writes.filter((write) => !underWay.has(write))
+}
