@@ -19,7 +19,7 @@ import { flushLog, openDatabase } from '../../src/storage/database.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { KvWarning } from '../../src/store.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
-import { batchOf, contents, temporaryDirectory } from './contents.ts'
+import { batchOf, contents, forgetReservations, temporaryDirectory } from './contents.ts'
 
 const keys = Array.from({ length: 100 }, (_, index) => `key-${index}`)
 const valueFor = (key: string) => key.repeat(20)
@@ -228,6 +228,7 @@ describe('Opening a damaged storage', () => {
     const directory = copyOfOriginal()
     const first = await openStorage(directory)
     flipMiddle(join(directory, files().table))
+    forgetReservations()
     await expect(openStorage(directory)).rejects.toMatchObject({ data: { reason: 'in-use' } })
     await first.close()
   })
@@ -259,6 +260,7 @@ describe('Opening a damaged storage', () => {
       .map((name) => join(directory, 'entries', name))
       .filter((path) => !existsSync(path))
     for (const path of unfinished) writeFileSync(path, 'half')
+    forgetReservations()
     await expect(openStorage(directory)).rejects.toThrow('in use by another process')
     expect(unfinished.filter((path) => readFileSync(path, 'utf8') !== 'half')).toEqual([])
     await first.close()
