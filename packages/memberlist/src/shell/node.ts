@@ -80,7 +80,7 @@ export class MemberlistNode implements Effects, Parts {
   private readonly watches = new WatchConnections(this, (record) => !this.tunnel.hasRoute(record))
   readonly tunnel: Tunnel
   readonly flush: Flush
-  readonly unfinished = new UnfinishedWork()
+  readonly unfinished: UnfinishedWork
   readonly ownAddress: OwnAddress
   readonly roaming: Roaming = new Roaming(this)
   readonly warnings: Warnings
@@ -98,7 +98,8 @@ export class MemberlistNode implements Effects, Parts {
     this.transport = transport
     this.delegate = delegate
     this.prepared = prepared
-    this.events = new Events(prepared.name, ({ type }, error) =>
+    this.unfinished = new UnfinishedWork(clock)
+    this.events = new Events(prepared.name, this.unfinished.callbacks, ({ type }, error) =>
       this.warnings.callbackFailed(`A listener for "${type}"`, error, type !== 'warning'),
     )
     this.warnings = new Warnings(prepared.name, this.events, logger, clock)

@@ -81,7 +81,7 @@ export class Responder {
     this.effects.requested(request)
     if (!request.isOpen) return
     if (this.link.isOpen) this.open.set(id, request)
-    else cancel(request)
+    else cancel(request, true)
   }
 
   /** Sends a response, unless the request needs none. */
@@ -95,12 +95,12 @@ export class Responder {
   cancel(id: number): void {
     const request = this.open.get(id)
     this.open.delete(id)
-    if (request !== undefined) cancel(request)
+    if (request !== undefined) cancel(request, false)
   }
 
   closed(): void {
     this.batch.take()
-    for (const request of this.open.values()) cancel(request)
+    for (const request of this.open.values()) cancel(request, true)
     this.open.clear()
   }
 
@@ -127,7 +127,7 @@ export class Responder {
   }
 }
 
-function cancel(request: IncomingRequest): void {
+function cancel(request: IncomingRequest, isLinkClosed: boolean): void {
   request.isOpen = false
-  request.cancelled?.()
+  request.cancelled?.(isLinkClosed)
 }

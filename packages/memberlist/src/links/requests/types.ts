@@ -54,7 +54,7 @@ export interface IncomingRequest extends Request {
   /** Whether the request still needs a response, because it was neither answered nor cancelled. */
   isOpen: boolean
   /** The application may set this callback, to learn when the caller stops waiting. */
-  cancelled: (() => void) | undefined
+  cancelled: ((isLinkClosed?: boolean) => void) | undefined
 }
 
 export interface OutgoingResponse extends OutgoingContent {

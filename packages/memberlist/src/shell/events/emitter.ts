@@ -2,6 +2,8 @@ import { EventEmitter } from 'node:events'
 import { realTimers } from '../../clock.ts'
 import { detached } from '../../context.ts'
 import { channels } from '../../diagnostics.ts'
+import { Queue } from '../../queue.ts'
+import type { CallbackQueue } from './callback-queue.ts'
 import { EventIterator } from './event-iterator.ts'
 import type { MemberlistEvent } from './events.ts'
 
@@ -17,8 +19,16 @@ export type EventListener<Name extends EventName> = (
 type AnyListener = (event: MemberlistEvent) => unknown
 
 /**
+ * What a message from a packet counts for in the queue of callbacks. Nothing slows its sender down,
+ * so only about a thousand may wait, or they would hold up the other events for too long.
+ */
+const PACKET_BYTES = 64 * 1024
+
+/**
  * Delivers events to listeners and iterators, in order, after the engine's call has returned. An
  * error thrown by a listener becomes a warning, and affects neither the engine nor other listeners.
+ *
+ * Messages wait for their turn in the queue of callbacks, and so do the events that follow them.
  *
  * An iterator buffers up to `limits.bufferedEvents` events. Beyond that, it loses the oldest events
  * and receives a warning instead.
@@ -31,11 +41,19 @@ export class Events {
   private readonly member: string
   private readonly failed: (event: MemberlistEvent, error: unknown) => void
   private queued: MemberlistEvent[] = []
+  private readonly callbacks: CallbackQueue
+  /** The events that have a task in `callbacks`. They are newer than those in `queued`. */
+  private readonly waiting = new Queue<MemberlistEvent>()
   private closed = false
 
   /** @param failed called when a listener throws or rejects */
-  constructor(member: string, failed: (event: MemberlistEvent, error: unknown) => void) {
+  constructor(
+    member: string,
+    callbacks: CallbackQueue,
+    failed: (event: MemberlistEvent, error: unknown) => void,
+  ) {
     this.member = member
+    this.callbacks = callbacks
     this.failed = failed
     this.emitter.setMaxListeners(0)
   }
@@ -62,8 +80,22 @@ export class Events {
 
   emit(event: MemberlistEvent): void {
     if (this.closed) return
+    if (event.type === 'message' || this.waiting.size > 0) {
+      this.waiting.push(event)
+      this.callbacks.add(this.deliverNext, sizeOf(event))
+      return
+    }
     if (this.queued.length === 0) realTimers.queueMicrotask(this.flush)
     this.queued.push(event)
+  }
+
+  /** Like `emit`, but calls `confirm` when the event's turn has come, just before the listeners. */
+  emitConfirmed(event: MemberlistEvent, confirm: () => void): void {
+    this.waiting.push(event)
+    this.callbacks.add(() => {
+      confirm()
+      return this.deliverNext()
+    }, sizeOf(event))
   }
 
   iterate(signal: AbortSignal | undefined): AsyncIterableIterator<MemberlistEvent, undefined> {
@@ -77,26 +109,48 @@ export class Events {
   close(): void {
     this.closed = true
     this.flush()
+    while (this.waiting.size > 0) this.deliverNext()
     for (const queue of this.iterators) queue.close()
   }
 
   private readonly flush = (): void => {
     const events = this.queued
     this.queued = []
-    for (const event of events) {
-      if (channels.event.hasSubscribers) channels.event.publish({ member: this.member, event })
-      for (const listener of this.emitter.rawListeners(event.type)) this.call(listener, event)
-      for (const listener of this.emitter.rawListeners('event')) this.call(listener, event)
-      for (const queue of this.iterators) queue.push(event)
-    }
+    for (const event of events) this.deliver(event)
   }
 
-  private call(listener: unknown, event: MemberlistEvent): void {
+  private readonly deliverNext = (): boolean => {
+    if (this.queued.length > 0) this.flush()
+    const event = this.waiting.shift()
+    return event !== undefined && this.deliver(event)
+  }
+
+  /** Returns whether the application goes on handling the event in a microtask. */
+  private deliver(event: MemberlistEvent): boolean {
+    let isAsync = this.iterators.size > 0
+    if (channels.event.hasSubscribers) channels.event.publish({ member: this.member, event })
+    const { emitter } = this
+    for (const each of emitter.rawListeners(event.type)) if (this.call(each, event)) isAsync = true
+    for (const each of emitter.rawListeners('event')) if (this.call(each, event)) isAsync = true
+    for (const queue of this.iterators) queue.push(event)
+    return isAsync
+  }
+
+  /** Returns whether the listener has returned a promise. */
+  private call(listener: unknown, event: MemberlistEvent): boolean {
     try {
       const result = detached(() => (listener as AnyListener)(event))
-      if (result instanceof Promise) result.catch((error: unknown) => this.failed(event, error))
+      if (!(result instanceof Promise)) return false
+      result.catch((error: unknown) => this.failed(event, error))
+      return true
     } catch (error) {
       this.failed(event, error)
+      return false
     }
   }
+}
+
+function sizeOf(event: MemberlistEvent): number {
+  if (event.type !== 'message') return 0
+  return event.via === 'packet' ? PACKET_BYTES : event.bytes.length
 }

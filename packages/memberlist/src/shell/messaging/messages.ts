@@ -10,7 +10,7 @@ import type { MemberlistNode } from '../node.ts'
 
 /** The name of the link request that carries a user message. The response confirms its arrival. */
 const MESSAGE = 'hearsay:message'
-const NOTHING = new Uint8Array(0)
+const CONFIRMATION = { outcome: 'value', form: 0, data: new Uint8Array(0) } as const
 /** How often a pending message checks whether its link can still deliver it. */
 const LINK_CHECK_MS = 500
 
@@ -50,8 +50,19 @@ export class Messages {
     const from = this.node.snapshots.byName(request.from)
     const { host, port } = from ?? { host: '', port: 0 }
     const bytes = new Uint8Array(request.data)
-    this.node.events.emit({ type: 'message', bytes, via: 'stream', from, host, port })
-    links?.respond(request, { outcome: 'value', form: 0, data: NOTHING })
+    const event = { type: 'message', bytes, via: 'stream', from, host, port } as const
+    const { events, unfinished } = this.node
+    if (unfinished.callbacks.isFree) {
+      events.emit(event)
+      links?.respond(request, CONFIRMATION)
+      return true
+    }
+    // A message that has to wait is confirmed with its delivery, which slows the sender down.
+    const generation = unfinished.requests.begin()
+    events.emitConfirmed(event, () => {
+      links?.respond(request, CONFIRMATION)
+      unfinished.requests.end(generation)
+    })
     return true
   }
 

@@ -1,3 +1,6 @@
+import type { Clock } from '../../clock.ts'
+import { CallbackQueue } from '../events/callback-queue.ts'
+
 /** The work that has begun between two calls of `settled`. */
 interface Generation {
   running: number
@@ -44,6 +47,12 @@ export class Unfinished {
 export class UnfinishedWork {
   /** The calls of `sendReliable`. */
   readonly messages = new Unfinished()
-  /** The calls of `request`, and the running handlers whose caller still waits. */
+  /** The calls of `request`, and the incoming requests whose caller still waits. */
   readonly requests = new Unfinished()
+  /** The handlers and `message` listeners that have yet to be called. */
+  readonly callbacks: CallbackQueue
+
+  constructor(clock: Clock) {
+    this.callbacks = new CallbackQueue(clock)
+  }
 }

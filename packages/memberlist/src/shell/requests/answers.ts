@@ -5,9 +5,11 @@ import { withInherited } from '../../arguments/copy.ts'
 import { kindOf } from '../../arguments/shape.ts'
 import { calls } from '../../calls.generated.ts'
 import { detached } from '../../context.ts'
-import { parseArray, toBytes } from '../../links/content.ts'
+import { parseArray } from '../../links/content.ts'
 import type { IncomingRequest, OutgoingResponse } from '../../links/requests/types.ts'
 import type { Memberlist } from '../memberlist.ts'
+import type { UnfinishedWork } from '../messaging/unfinished.ts'
+import { copyOf, isReserved, queued, type Serve } from './handlers.ts'
 import { threw } from './request-errors.ts'
 
 /** The content of a request or a response. */
@@ -20,17 +22,41 @@ export interface LinkContent {
 /** Handles a request from the member `from`. */
 export type LinkAnswer = (question: LinkContent, from: string) => LinkContent
 
+/** Serves requests with a handler of `MemberLinks.answer`. */
+export function answerWith(
+  name: string,
+  answer: LinkAnswer,
+  list: Memberlist,
+  unfinished: UnfinishedWork,
+  isOpen: () => boolean,
+): Serve {
+  const serveNow: Serve = (request, respond) =>
+    respond(answerTo(request, copyOf(request), answer, list))
+  // A store's writes pass the queue, since a reply must not arrive before the write that it reports.
+  if (isReserved(name)) return serveNow
+  // A member that closes does not wait for its calls of `ask`, so they have to outlive their link.
+  const serveLater = queued(
+    (request, question, respond) => respond(answerTo(request, question, answer, list)),
+    unfinished,
+    isOpen,
+  )
+  return (request, respond) => {
+    if (!unfinished.callbacks.runIfIdle(() => serveNow(request, respond)))
+      serveLater(request, respond)
+  }
+}
+
 /** Runs a handler. Its failure also causes a warning, because `ask` hides the reason. */
-export function answerTo(
+function answerTo(
   request: IncomingRequest,
+  question: LinkContent,
   answer: LinkAnswer,
   list: Memberlist,
 ): OutgoingResponse {
-  const { form, data } = toBytes(request)
   const warn = (error: unknown): void =>
     list.internal.callbackFailed?.(`The handler for "${request.handler}"`, error)
   try {
-    const result = detached(() => answer({ form, data: Buffer.from(data) }, request.from))
+    const result = detached(() => answer(question, request.from))
     if (result instanceof Promise) result.catch(warn)
     const content = withInherited(result, ['form', 'data'])
     return isSendable(content.data, 'MemberLinks.answer', list)

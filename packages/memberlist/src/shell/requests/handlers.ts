@@ -3,10 +3,10 @@ import { kindOf } from '../../arguments/shape.ts'
 import { realTimers } from '../../clock.ts'
 import { detached } from '../../context.ts'
 import { MemberlistError } from '../../errors.ts'
-import { NO_BYTES, toBytes } from '../../links/content.ts'
+import { NO_BYTES, type OutgoingContent, toBytes } from '../../links/content.ts'
 import { linkLimits } from '../../links/limits.ts'
 import type { IncomingRequest, OutgoingResponse } from '../../links/requests/types.ts'
-import type { Unfinished } from '../messaging/unfinished.ts'
+import type { UnfinishedWork } from '../messaging/unfinished.ts'
 import { threw } from './request-errors.ts'
 
 /** The `form` of a payload of raw bytes. */
@@ -33,15 +33,69 @@ export type Serve = (
   respond: (response: OutgoingResponse) => void,
 ) => void
 
+/** Whether the name is that of one of hearsay's own handlers. */
+export function isReserved(name: unknown): boolean {
+  return String(name).startsWith('hearsay:')
+}
+
+/** Copies a payload, so that it shares no memory with a socket or with the code that sent it. */
+export function copyOf(content: OutgoingContent): { readonly form: number; readonly data: Buffer } {
+  const { form, data } = toBytes(content)
+  return { form, data: Buffer.from(data) }
+}
+
+/** Starts a handler with a copy of the request's data. The controller aborts if the caller gives up. */
+type Start = (
+  request: IncomingRequest,
+  content: ReturnType<typeof copyOf>,
+  respond: (response: OutgoingResponse) => void,
+  controller: AbortController,
+) => void
+
 /**
- * Serves requests with an application's handler. A call counts against the handler's limits until
- * it returns, even if its caller has given up. Each handler has its own limits, so that one which
- * hangs does not shut out the others.
+ * Serves requests through the queue of callbacks. A call is unfinished work until it is answered or
+ * its caller gives up, and does not start after that.
+ * @param outlivesLink whether a call still starts although its link has closed
  */
-export function serveWith(handler: LinkHandler, unfinished: Unfinished): Serve {
-  const running = { calls: 0, bytes: 0 }
+export function queued(
+  start: Start,
+  { callbacks, requests }: UnfinishedWork,
+  outlivesLink: () => boolean = () => false,
+): Serve {
   return (request, respond) => {
-    const { data } = toBytes(request)
+    const content = copyOf(request)
+    const controller = new AbortController()
+    const generation = requests.begin()
+    let state: 'awaited' | 'unlinked' | 'ended' = 'awaited'
+    const end = (next: typeof state): void => {
+      if (state === 'awaited') requests.end(generation)
+      state = next
+    }
+    request.cancelled = (isLinkClosed) => {
+      end(isLinkClosed ? 'unlinked' : 'ended')
+      // Defer the application's listeners, because the links may be in the middle of a call.
+      realTimers.queueMicrotask(() => controller.abort())
+    }
+    const finish = (response: OutgoingResponse): void => {
+      respond(response)
+      end('ended')
+    }
+    callbacks.add(() => {
+      const isWanted = state === 'awaited' || (state === 'unlinked' && outlivesLink())
+      if (isWanted) start(request, content, finish, controller)
+      return isWanted
+    }, content.data.length)
+  }
+}
+
+/**
+ * Serves requests with an application's handler. A call counts against the handler's limits from
+ * its start until it returns, even if its caller has given up. Each handler has its own limits, so
+ * that one which hangs does not shut out the others.
+ */
+export function serveWith(handler: LinkHandler, unfinished: UnfinishedWork): Serve {
+  const running = { calls: 0, bytes: 0 }
+  return queued(({ from }, { data }, respond, controller) => {
     const { length } = data
     const { inFlightRequests, inFlightBytes } = linkLimits
     if (running.calls >= inFlightRequests || running.bytes + length > inFlightBytes) {
@@ -50,29 +104,19 @@ export function serveWith(handler: LinkHandler, unfinished: Unfinished): Serve {
     }
     running.calls++
     running.bytes += length
-    const controller = new AbortController()
     const context = {
-      from: request.from,
+      from,
       // Node creates the signal on first use, which costs more than the rest of a request.
       get signal() {
         return controller.signal
       },
     }
-    const awaited = new Promise<void>((resolve) => {
-      request.cancelled = () => {
-        // Defer the application's listeners, because the links may be in the middle of a call.
-        realTimers.queueMicrotask(() => controller.abort())
-        resolve()
-      }
-      void run(handler, Buffer.from(data), context).then((response) => {
-        running.calls--
-        running.bytes -= length
-        respond(response)
-        resolve()
-      })
+    void run(handler, data, context).then((response) => {
+      running.calls--
+      running.bytes -= length
+      respond(response)
     })
-    void unfinished.track(awaited)
-  }
+  }, unfinished)
 }
 
 async function run(
@@ -80,13 +124,11 @@ async function run(
   bytes: Buffer,
   context: LinkRequestContext,
 ): Promise<OutgoingResponse> {
-  // Yield first, so that a handler which closes the links already counts as unfinished work. It
-  // then also runs after the `message` events of earlier frames.
-  await Promise.resolve()
   try {
     const result = detached(() => handler(bytes, context))
     // Copy bytes before any `await`, because the handler's next call may reuse its buffer.
-    const data = replyBytes(result instanceof Uint8Array ? result : await result)
+    const isReady = result instanceof Uint8Array || typeof result !== 'object'
+    const data = replyBytes(isReady ? result : await result)
     return { outcome: 'value', form: RAW, data }
   } catch (error) {
     return threw(error)

@@ -13,8 +13,8 @@ import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
 import { checkTimeout } from '../timeout.ts'
-import { answerTo, isSendable, type LinkAnswer, type LinkContent } from './answers.ts'
-import { type LinkHandler, payloadOf, RAW, type Serve, serveWith } from './handlers.ts'
+import { answerWith, isSendable, type LinkAnswer, type LinkContent } from './answers.ts'
+import { isReserved, type LinkHandler, payloadOf, RAW, type Serve, serveWith } from './handlers.ts'
 import { requestError } from './request-errors.ts'
 import { SharedLinks } from './shared-links.ts'
 
@@ -95,7 +95,8 @@ export class MemberLinks implements AsyncDisposable {
   /**
    * Registers the handler for requests of that name, in place of an earlier one. Its result is the
    * reply, which is empty if it returns nothing. If it throws or rejects, the caller gets
-   * `ERR_HANDLER`. A handler runs at most 16,384 calls, with 64 MiB of data, at a time.
+   * `ERR_HANDLER`. A handler runs at most 16,384 calls, with 64 MiB of data, at a time. A call
+   * does not start once this member has learnt that its caller has given up.
    * @example
    * ```ts
    * links.handle('greet', async (bytes, { from }) => `${bytes}, ${from}`)
@@ -110,7 +111,7 @@ export class MemberLinks implements AsyncDisposable {
     checkHandlerName(name)
     if (typeof handler !== 'function') throw badSetting('handler', handler, 'a function')
     if (!this.isOpen) throw closedError()
-    const serve = serveWith(handler, this.shared.unfinished.requests)
+    const serve = serveWith(handler, this.shared.unfinished)
     this.handlers.set(name, serve)
     return () => {
       if (this.handlers.get(name) === serve) this.handlers.delete(name)
@@ -126,7 +127,8 @@ export class MemberLinks implements AsyncDisposable {
    * ```
    * @throws MemberlistError with the code
    * - `ERR_UNKNOWN_MEMBER`, `ERR_NO_HANDLER` or `ERR_OVERLOAD`. The handler did not run
-   * - `ERR_HANDLER` if the handler failed. `cause` has its error's `message`, `name` and `code`
+   * - `ERR_HANDLER` if the handler failed. `cause` has its error's `message`, `name` and `code`.
+   *   That code is `ERR_TOO_LARGE` if the handler ran, but the link had no room for its reply
    * - `ERR_TIMEOUT`, `ERR_ABORTED`, `ERR_MEMBER_GONE` if the member or the connection is lost, or
    *   `ERR_CLOSED` if these links are closed. The handler may have run
    * - `ERR_TOO_LARGE` if the data exceeds 16 MiB, or `ERR_CONFIG` if an argument is invalid
@@ -169,7 +171,8 @@ export class MemberLinks implements AsyncDisposable {
    * throws, this member gets the warning `callback-failed`.
    */
   answer(name: string, answer: LinkAnswer): void {
-    this.handlers.set(name, (request, respond) => respond(answerTo(request, answer, this.list)))
+    const serve = answerWith(name, answer, this.list, this.shared.unfinished, () => this.isOpen)
+    this.handlers.set(name, serve)
   }
 
   /**
@@ -238,7 +241,7 @@ export class MemberLinks implements AsyncDisposable {
 }
 
 function checkHandlerName(name: string): void {
-  if (typeof name !== 'string' || name.startsWith('hearsay:')) {
+  if (typeof name !== 'string' || isReserved(name)) {
     throw badSetting('name', name, 'a string that does not begin with "hearsay:"')
   }
   checkName('The name of a handler', name)

@@ -1,10 +1,8 @@
-import { Buffer } from 'node:buffer'
 import { systemClock } from '../../clock.ts'
 import { checkRequest } from '../../links/checks.ts'
-import { type Bytes, type OutgoingContent, toBytes } from '../../links/content.ts'
 import { linkLimits } from '../../links/limits.ts'
 import type { IncomingRequest, OutgoingRequest, RequestResult } from '../../links/requests/types.ts'
-import type { Serve } from './handlers.ts'
+import { copyOf, type Serve } from './handlers.ts'
 
 /** Carries a member's requests to its own handlers, with the limits and outcomes of a link. */
 export class OwnRequests {
@@ -54,10 +52,4 @@ export class OwnRequests {
   close(): void {
     for (const abandon of this.pending) abandon({ outcome: 'lost' })
   }
-}
-
-/** Copies a payload, so that caller and handler share no memory, just as on two members. */
-function copyOf(content: OutgoingContent): Bytes {
-  const { form, data } = toBytes(content)
-  return { form, data: Buffer.from(data) }
 }

@@ -11,7 +11,7 @@ import type { MemberlistEvent } from '../events/events.ts'
 import type { Member } from '../member.ts'
 import type { Messages } from '../messaging/messages.ts'
 import { UnfinishedWork } from '../messaging/unfinished.ts'
-import type { Serve } from './handlers.ts'
+import { isReserved, type Serve } from './handlers.ts'
 import { OwnRequests } from './own-requests.ts'
 
 /** How long closing waits for unfinished work, and then for the peers to read our `bye`. */
@@ -54,7 +54,7 @@ export class SharedLinks {
   constructor(list: Owner) {
     this.list = list
     this.name = list.local.name
-    this.unfinished = list.internal.unfinished ?? new UnfinishedWork()
+    this.unfinished = list.internal.unfinished ?? new UnfinishedWork(systemClock)
     this.own = new OwnRequests(this.name, this.serve)
   }
 
@@ -75,6 +75,12 @@ export class SharedLinks {
       for (const member of this.list.members) this.update(member)
       return node.port
     })
+  }
+
+  /** The open links, if the application has a handler on them. */
+  get serving(): LinkNode | undefined {
+    const names = this.users.flatMap((user) => [...user.keys()])
+    return names.every(isReserved) ? undefined : this.node
   }
 
   has(user: User): boolean {

@@ -3,6 +3,7 @@ import type { Engine } from '../../core/index.ts'
 import type { Transport } from '../../transport/transport.ts'
 import type { Snapshots } from '../events/snapshot.ts'
 import type { Warnings } from '../events/warnings.ts'
+import type { UnfinishedWork } from '../messaging/unfinished.ts'
 import type { Delegate } from './options.ts'
 import type { Prepared } from './preparation.ts'
 
@@ -14,6 +15,7 @@ export interface Parts {
   readonly delegate: Delegate
   readonly snapshots: Snapshots
   readonly warnings: Warnings
+  readonly unfinished: UnfinishedWork
   /** True once shutdown has begun. The engine must then get no new work. */
   readonly isClosed: boolean
 }

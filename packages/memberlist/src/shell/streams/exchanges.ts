@@ -317,9 +317,12 @@ export class Exchanges {
     const { bytes, start, end } = message
     if (message.type === USER) {
       if (end === start) return
-      const { engine, clock } = this.parts
+      const { engine, clock, unfinished } = this.parts
+      const { isFree } = unfinished.callbacks
       const payload = copyBytes(bytes, start, end)
       engine.userMessage(clock.now(), payload, remote.host, remote.port, message.sender)
+      // Closing the stream confirms the message, which must not happen before the listeners run.
+      if (!isFree) await unfinished.callbacks.passed()
       return
     }
     if (message.type === PING) {

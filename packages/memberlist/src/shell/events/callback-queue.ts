@@ -1,0 +1,128 @@
+import { type Clock, systemClock } from '../../clock.ts'
+import { Queue } from '../../queue.ts'
+
+/** How long callbacks run before the event loop gets a turn: at least, and at most. */
+const SLICE_MS = 10
+const LONGEST_SLICE_MS = 2_500
+/**
+ * A pause lasts this many turns of the event loop, unless they are long. After a slow callback,
+ * links and late timers wait a few turns for the sockets to be read, and only then send anything.
+ */
+const PAUSE_TURNS = 4
+/** A longer queue runs without a pause, so that the excess waits in the sockets and their peers. */
+const MAX_BYTES = 64 * 1024 * 1024
+/** The memory that a task takes besides its data. */
+const TASK_BYTES = 1_024
+
+/** Calls the application, and never throws. Returns true if its work goes on in a microtask. */
+type Task = () => boolean
+
+/** The time that the callbacks of all members in this thread have taken. */
+let allCallbacksMs = 0
+
+/**
+ * Runs a member's handlers and `message` listeners in the order in which their calls arrived, and
+ * in time slices. Between two slices, replies leave, probes are answered and cancellations are read.
+ *
+ * A slice may last as long as the application's other work took during the previous pause, so that
+ * the callbacks keep up in a busy process.
+ */
+export class CallbackQueue {
+  private readonly clock: Pick<Clock, 'now'>
+  private readonly tasks = new Queue<{ readonly run: Task; readonly bytes: number }>()
+  private bytes = 0
+  private leftMs = SLICE_MS
+  private countedAt = 0
+  private isRunning = false
+  private isPaused = false
+
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.clock = clock
+  }
+
+  /** Whether a new task would run before the event loop goes on. */
+  get isFree(): boolean {
+    return this.tasks.size === 0 && !this.isPaused
+  }
+
+  /** Queues a task that keeps `dataBytes` in memory. It runs in a microtask at the earliest. */
+  add(run: Task, dataBytes = 0): void {
+    const bytes = TASK_BYTES + dataBytes
+    this.tasks.push({ run, bytes })
+    this.bytes += bytes
+    this.start()
+  }
+
+  /** Runs a synchronous callback at once if no other is ahead of it, and returns whether it did. */
+  runIfIdle(callback: () => void): boolean {
+    if (this.isRunning || this.isPaused) return false
+    this.countedAt = this.clock.now()
+    callback()
+    this.count()
+    return true
+  }
+
+  /** Resolves when the tasks that are queued now have run. */
+  passed(): Promise<void> {
+    return new Promise((resolve) =>
+      this.add(() => {
+        resolve()
+        return true
+      }),
+    )
+  }
+
+  private start(): void {
+    if (this.isRunning) return
+    this.isRunning = true
+    void Promise.resolve().then(this.run)
+  }
+
+  private readonly run = (): void => {
+    this.countedAt = this.clock.now()
+    this.runTasks()
+  }
+
+  private runTasks(): void {
+    while (!this.isPaused || this.bytes > MAX_BYTES) {
+      const task = this.tasks.shift()
+      if (task === undefined) break
+      this.bytes -= task.bytes
+      if (task.run()) {
+        void Promise.resolve().then(this.proceed)
+        return
+      }
+      this.count()
+    }
+    this.isRunning = false
+  }
+
+  private readonly proceed = (): void => {
+    this.count()
+    this.runTasks()
+  }
+
+  /** Charges the latest task's time to the slice, and begins a pause if that is used up. */
+  private count(): void {
+    const spentMs = this.clock.now() - this.countedAt
+    this.countedAt += spentMs
+    allCallbacksMs += spentMs
+    this.leftMs -= spentMs
+    if (this.leftMs <= 0 && !this.isPaused) void this.pause()
+  }
+
+  private async pause(): Promise<void> {
+    this.isPaused = true
+    // The callbacks of other members are left out, or two members would lengthen each other's slices.
+    const before = this.clock.now() - allCallbacksMs
+    let otherWorkMs = 0
+    for (let turn = 0; turn < PAUSE_TURNS && otherWorkMs < SLICE_MS; turn++) {
+      // The turn is a real one, so that a test's fake timers cannot stop the queue.
+      await new Promise<void>((resolve) => systemClock.defer(resolve))
+      otherWorkMs = this.clock.now() - allCallbacksMs - before
+    }
+    this.leftMs = Math.min(Math.max(otherWorkMs, SLICE_MS), LONGEST_SLICE_MS)
+    this.isPaused = false
+    this.start()
+  }
+}

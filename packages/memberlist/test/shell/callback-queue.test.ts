@@ -1,0 +1,218 @@
+import { setImmediate as turn } from 'node:timers/promises'
+import { describe, expect, it } from 'vitest'
+import { CallbackQueue } from '../../src/shell/events/callback-queue.ts'
+import { Events } from '../../src/shell/events/emitter.ts'
+import { codeOf, link, linkedMember, patient } from './linked-members.ts'
+
+function setUp() {
+  const time = { ms: 0, calls: 0, now: () => time.ms }
+  const queue = new CallbackQueue(time)
+  const events = new Events('a', queue, () => {})
+  const work = (ms) => () => {
+    time.ms += ms
+    time.calls++
+    return false
+  }
+  /** How many calls run in each turn of the event loop, if other work takes `otherMs` of each. */
+  async function turns(total, otherMs = 0) {
+    const counts = []
+    for (let before = 0; before < total; before = time.calls) {
+      await turn()
+      counts.push(time.calls - before)
+      time.ms += otherMs
+    }
+    return counts
+  }
+  const slices = async (total) => (await turns(total)).filter(Boolean)
+  return { time, queue, events, work, turns, slices }
+}
+
+const times = (count, make) => Array.from({ length: count }, (_, index) => make(index))
+const message = (via = 'stream', length = 1) => ({ type: 'message', via, bytes: { length } })
+
+describe('the queue of callbacks', () => {
+  it('pauses for a few turns after 10 ms', async () => {
+    const { queue, work, turns } = setUp()
+    times(7, () => queue.add(work(2)))
+    expect(await turns(7)).toEqual([5, 0, 0, 0, 2])
+  })
+
+  it.each([
+    [200, 2],
+    [60_000, 25],
+  ])('keeps up beside other work of %i ms in each turn', async (otherMs, count) => {
+    const { queue, work, turns } = setUp()
+    times(1 + 2 * count, () => queue.add(work(100)))
+    expect(await turns(1 + 2 * count, otherMs)).toEqual([1, count, count])
+  })
+
+  it("earns no time from another member's callbacks", async () => {
+    const { time, queue, work, slices } = setUp()
+    for (const each of [queue, new CallbackQueue(time)]) {
+      times(4, () => each.add(work(each === queue ? 10 : 100)))
+    }
+    expect(await slices(8)).toEqual([2, 2, 2, 2])
+  })
+
+  it('lets no callback pass one that is queued', () => {
+    const { queue, work } = setUp()
+    queue.add(work(0))
+    expect(queue.runIfIdle(work(0))).toBe(false)
+  })
+
+  it('is not free during a pause', async () => {
+    const { queue, work } = setUp()
+    queue.add(work(10))
+    await turn()
+    expect(queue.isFree).toBe(false)
+  })
+})
+
+describe('slow listeners for messages', () => {
+  it.each([
+    ['a function', (events, work) => events.emitter.on('message', work)],
+    [
+      'a promise',
+      (events, work) => events.emitter.on('message', () => Promise.resolve().then(work)),
+    ],
+    [
+      'a loop',
+      async (events, work) => {
+        for await (const _ of events.iterate()) work()
+      },
+    ],
+  ])('run in slices if they compute in %s', async (_, listen) => {
+    const { events, work, slices } = setUp()
+    void listen(events, work(200))
+    times(3, () => events.emit(message()))
+    expect(await slices(3)).toEqual([1, 1, 1])
+  })
+
+  it('keep the order of all events', async () => {
+    const { queue, events, work } = setUp()
+    const heard = []
+    events.emitter.on('message', work(200)).on('event', ({ type }) => heard.push(type))
+    queue.add(work(0))
+    for (const event of [{ type: 'join' }, message(), message(), { type: 'leave' }])
+      events.emit(event)
+    await queue.passed()
+    expect(heard).toEqual(['join', 'message', 'message', 'leave'])
+  })
+
+  it.each([
+    ['packet', 1, 1_008],
+    ['stream', 20_000_000, 3],
+  ])('leave a limited backlog from a %s', async (via, length, backlog) => {
+    const { time, events, work } = setUp()
+    events.emitter.on('message', work(200))
+    times(2_000, () => events.emit(message(via, length)))
+    await turn()
+    expect(2_000 - time.calls).toBe(backlog)
+    events.close()
+  })
+
+  it('get each waiting message once at shutdown', async () => {
+    const { time, queue, events, work } = setUp()
+    events.emitter.on('message', work(200))
+    times(3, () => events.emit(message()))
+    events.close()
+    expect(time.calls).toBe(3)
+    await queue.passed()
+    expect(time.calls).toBe(3)
+  })
+})
+
+describe('a member with slow callbacks', () => {
+  const content = { form: 1, data: new Uint8Array(0) }
+
+  async function pair() {
+    const [a, b] = [await linkedMember('a'), await linkedMember('b')]
+    await link(a, b)
+    const ran = []
+    const work = (what) => {
+      // No slice is longer, however slow this machine is.
+      b.compute(2_500)
+      ran.push(what)
+    }
+    b.links.handle('handle', () => work('handle'))
+    b.links.answer('answer', () => work('answer') ?? content)
+    b.list.on('message', () => work('message'))
+    const { callbacks } = b.list.internal.unfinished
+    /** Keeps the queue paused until the result is called, as a long backlog would. */
+    const hold = () => {
+      Object.defineProperty(callbacks, 'isPaused', { get: () => true, set() {} })
+      return () => {
+        Object.defineProperty(callbacks, 'isPaused', { value: false, writable: true })
+        return callbacks.passed()
+      }
+    }
+    const arrived = () => codeOf(a.links.request('b', 'nothing', '', patient))
+    return { a, b, ran, callbacks, hold, arrived }
+  }
+
+  it.each(['handle', 'answer'])('replies between the calls to a handler of %s', async (name) => {
+    const { b, ran } = await pair()
+    const calls = times(3, () => b.links.request('b', name, '', patient))
+    await calls[0]
+    await turn()
+    expect(ran.length).toBeLessThan(3)
+    await Promise.all(calls)
+  })
+
+  it.each(['handle', 'answer'])('does not start an aborted call of %s', async (name) => {
+    const { a, ran, hold, arrived } = await pair()
+    const [release, controller] = [hold(), new AbortController()]
+    void codeOf(a.links.request('b', name, '', { signal: controller.signal }))
+    controller.abort()
+    await arrived()
+    await release()
+    expect(ran).toEqual([])
+  })
+
+  it.each([
+    ['a', ['answer']],
+    ['b', []],
+  ])('after the shutdown of %s, starts the waiting calls %j', async (name, expected) => {
+    const members = await pair()
+    const release = members.hold()
+    for (const each of ['handle', 'answer']) void members.a.links.ask('b', each, content)
+    await members.arrived()
+    await members[name].list.shutdown()
+    await members.b.list.internal.unfinished.requests.settled()
+    await release()
+    expect(members.ran).toEqual(expected)
+  })
+
+  it("takes a store's writes at once", async () => {
+    const { a, b, hold } = await pair()
+    b.links.answer('hearsay:map', () => content)
+    hold()
+    expect(await a.links.ask('b', 'hearsay:map', content)).toBeDefined()
+  })
+
+  it('keeps the order of messages and requests', async () => {
+    const { a, ran } = await pair()
+    const order = ['message', 'message', 'handle', 'answer', 'message', 'handle']
+    const send = (name) =>
+      name === 'message' ? a.list.sendReliable('b', 'x') : a.links.request('b', name, '', patient)
+    await Promise.all(order.map(send))
+    expect(ran).toEqual(order)
+  })
+
+  it.each(['link', 'stream'])('confirms a message on a %s only with its delivery', async (way) => {
+    const { a, b, ran } = await pair()
+    await Promise.all(
+      times(12, () => a.list.sendReliable(way === 'link' ? 'b' : b.list.bound, 'x')),
+    )
+    expect(ran).toHaveLength(12)
+  })
+
+  it('delivers the waiting messages before it has left', async () => {
+    const { list, compute } = await linkedMember('a')
+    let count = 0
+    list.on('message', () => compute(10) ?? count++)
+    times(3, () => list.node.events.emit(message()))
+    await list.leave(patient)
+    expect(count).toBe(3)
+  })
+})
