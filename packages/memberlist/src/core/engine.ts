@@ -26,6 +26,7 @@ import { type Name, NodeRecord } from './table/registry.ts'
 import { ALIVE } from './table/state.ts'
 import { AliveMessages } from './verdicts/alive.ts'
 import { declareDead } from './verdicts/dead.ts'
+import { sendLeaveNotice } from './verdicts/leave-notice.ts'
 import { accuseAgain, suspicionTimedOut } from './verdicts/suspect.ts'
 
 /**
@@ -335,6 +336,15 @@ export class Engine {
     const incarnation = core.members.incarnation(core.self)
     declareDead(core, core.self, incarnation, core.selfSpan, OURSELVES, { finished })
     this.gossip.arm()
+  }
+
+  /**
+   * After `leave`, tells one member directly. `confirmed` must not call the engine. The caller has
+   * to end the wait with the function that is returned.
+   */
+  sendLeave(now: number, to: NodeRecord, confirmed: () => void): () => void {
+    this.core.now = now
+    return sendLeaveNotice(this.core, to, confirmed)
   }
 
   get self(): KnownMember {

@@ -51,6 +51,12 @@ export class Lane {
     return this.first !== undefined && this.first.serial < serial
   }
 
+  hasType(type: number): boolean {
+    let frame = this.first
+    while (frame !== undefined && frame.whole[LENGTH_BYTES] !== type) frame = frame.next
+    return frame !== undefined
+  }
+
   /** Returns what to write next of the lane's first frame: all of it, or its next part. */
   take(frame: QueuedFrame, pieceBytes: number): Uint8Array {
     const { whole, rest } = frame

@@ -1,5 +1,6 @@
 import { Lane, type LargeFrame, type QueuedFrame } from './lane.ts'
 import type { LinkLimits } from './limits.ts'
+import { RESPONSES_TYPE } from './requests/codec.ts'
 import type { LinkWindow } from './window.ts'
 
 export type { LargeFrame }
@@ -162,6 +163,10 @@ export class Lanes {
   holds(offset: number): boolean {
     const { first } = this.topics
     return (first !== undefined && first.offset <= offset) || this.pipe.isDelaying === true
+  }
+
+  get hasLargeResponse(): boolean {
+    return this.large.some((lane) => lane.hasType(RESPONSES_TYPE))
   }
 
   get hasMessages(): boolean {

@@ -185,6 +185,8 @@ export class Link {
   hasBacklog = false
   /** The last backlog state that we reported to the peer. */
   sentBacklog = false
+  /** How many parts of large requests have arrived. */
+  requestParts = 0
   probesAnswered = 0
   checkpointsReached = 0
   /**

@@ -4,7 +4,7 @@ import type { FrameOf } from './frame.ts'
 import { laneCount } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 import type { Link } from './link.ts'
-import { ITEM_BYTES } from './requests/codec.ts'
+import { ITEM_BYTES, REQUESTS_TYPE } from './requests/codec.ts'
 
 /** A large frame of which some parts have arrived. */
 interface PartialFrame {
@@ -59,6 +59,7 @@ export class Reassembly {
     }
     // Copy the data, which is a view of the socket's buffer.
     frame.parts.push(Buffer.from(data))
+    if (frame.parts[0][0] === REQUESTS_TYPE) link.requestParts++
     frame.left = left
     frame.unacknowledged += data.length
     frame.lastPartAt = now

@@ -1,8 +1,10 @@
 import { within } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
+import type { LinkNode } from '../links/sockets/link-node.ts'
 import { untilGossiped } from './gossiped.ts'
 import type { Joiner } from './join/joiner.ts'
 import type { MemberlistNode } from './node.ts'
+import { Drain } from './requests/drain.ts'
 
 /**
  * A task that must run before this member leaves. Its argument is its time limit in milliseconds.
@@ -24,11 +26,13 @@ export class Leaving {
   hasLeft = false
   private readonly node: MemberlistNode
   private readonly joiner: Joiner
+  private readonly servingLinks: () => LinkNode | undefined
   private running: Promise<void> | undefined
 
-  constructor(node: MemberlistNode, joiner: Joiner) {
+  constructor(node: MemberlistNode, joiner: Joiner, servingLinks: () => LinkNode | undefined) {
     this.node = node
     this.joiner = joiner
+    this.servingLinks = servingLinks
   }
 
   /** Whether a store is attached that has not had its turn to send its last writes. */
@@ -73,14 +77,28 @@ export class Leaving {
     const last: Promise<number>[] = []
     if (lastTasks.size > 0) last.push(runTasks(node, lastTasks, lastMs))
     if (node.flush.isNeeded) last.push(sendLastBroadcasts(node, lastMs))
-    const { messages, requests } = node.unfinished
+    const { messages, requests, callbacks } = node.unfinished
     if (messages.size > 0) last.push(runTasks(node, [() => messages.settled()], lastMs))
     if (last.length > 0) spentMs += Math.max(...(await Promise.all(last)))
-    await sayGoodbye(node, timeoutMs, spentMs)
+    const links = this.servingLinks()
+    const drain = links && new Drain(node, links, deadline)
+    const gossiped = sayGoodbye(node, timeoutMs, spentMs)
+    void drain?.stopRequests()
+    await gossiped
     // Requests come last, because the others keep sending new ones until they learn of the leave.
-    if (requests.size === 0) return
-    await within(node.clock, deadline - node.clock.now(), requests.settled(), true)
+    if (drain === undefined && requests.size === 0 && callbacks.isFree) return
+    await within(node.clock, deadline - node.clock.now(), finishCalls(node, drain), true)
   }
+}
+
+async function finishCalls(
+  { unfinished }: MemberlistNode,
+  drain: Drain | undefined,
+): Promise<void> {
+  // Further peers may have opened a link while the leave was being gossiped.
+  await drain?.stopRequests()
+  await Promise.all([unfinished.callbacks.passed(), unfinished.requests.settled()])
+  await drain?.deliverReplies()
 }
 
 async function sayGoodbye(node: MemberlistNode, timeoutMs: number, spentMs: number): Promise<void> {

@@ -82,7 +82,7 @@ export class Memberlist implements AsyncDisposable {
     }
     this.node = node
     this.joiner = new Joiner(node, addressOptions)
-    this.leaving = new Leaving(node, this.joiner)
+    this.leaving = new Leaving(node, this.joiner, () => this.internal.links?.serving)
     this.internal = createInternals(node, this.joiner, this.leaving, () => this.runningJoins > 0)
   }
 
@@ -470,7 +470,8 @@ export class Memberlist implements AsyncDisposable {
    *
    * The tasks of `beforeLeave` run first. Then queued broadcasts and messages get up to half of the
    * remaining time. The warning `overload` says how many broadcasts are left after that. Once the
-   * others are told, running requests and handlers of `MemberLinks` get the rest of the time.
+   * others are told, running requests and handlers of `MemberLinks` get the rest of the time. A
+   * member with handlers also answers all that its linked peers sent before they knew of the leave.
    * @example
    * ```ts
    * await list.leave({ timeoutMs: 2_000 }).finally(() => list.shutdown())

@@ -274,6 +274,16 @@ export class LinkNode {
     return (this.links.connector.peers.get(name)?.link?.lanes.queuedBytes ?? 0) > 0
   }
 
+  /** How many parts of large requests have arrived on the link to the member. */
+  requestParts(name: string): number {
+    return this.links.connector.peers.get(name)?.link?.requestParts ?? 0
+  }
+
+  /** Whether a large response to the member has not been written completely. */
+  hasLargeResponse(name: string): boolean {
+    return this.links.connector.peers.get(name)?.link?.lanes.hasLargeResponse === true
+  }
+
   /** Like `canReach`, but also true for a member that is only slow to answer. */
   mayDeliver(name: string): boolean {
     return this.links.liveness.mayDeliver(name)
