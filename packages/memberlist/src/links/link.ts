@@ -2,6 +2,7 @@ import { Arrivals } from './arrivals.ts'
 import { encodeFrame, type OutgoingFrame } from './frame.ts'
 import { Lanes, type LargeFrame, type Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
+import { SpeedTest } from './speed-test.ts'
 import { LinkWindow } from './window.ts'
 
 /**
@@ -139,6 +140,7 @@ export class Link {
   readonly connection: Connection
   readonly lanes: Lanes
   readonly window: LinkWindow
+  readonly speedTest = new SpeedTest(this)
   readonly arrivals: Arrivals
   /** The id of the process at the other end. */
   readonly instanceId: string
@@ -290,9 +292,18 @@ export class Link {
 
   /** Also corrects the round trip of the handshake, during which either process was often busy. */
   probeAnswered(now: number): void {
-    if (++this.probesAnswered !== this.probesSent) return
+    this.speedTest.probeAnswered(now, ++this.probesAnswered)
+    if (this.probesAnswered !== this.probesSent) return
     this.window.timed(now - this.probedAt)
-    this.connection.pipe.limitRecords?.(this.window.recordBytes)
+    this.speedTest.timed(now, now - this.probedAt)
+  }
+
+  /**
+   * Looks for the quick round trip that starts a speed test. A starting process is slow in the
+   * handshake, so a new link may only seem to be distant.
+   */
+  probeForSpeedTest(now: number): void {
+    if (this.window.isNear ? this.speedTest.isDue(now) : !this.hasLasted) this.probe(now)
   }
 
   /**

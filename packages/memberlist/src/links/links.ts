@@ -372,8 +372,7 @@ export class Links {
   }
 
   private watchWindow(now: number, link: Link): void {
-    // A starting process is slow in the handshake, so a new link may only seem to be distant.
-    if (!link.hasLasted && !link.window.isNear) link.probe(now)
+    link.probeForSpeedTest(now)
     if (link.window.blockedInMs(now, link.lanes.hasMessages) > 0) return
     // Another link may be filling a line that the two share, which would explain the silence too.
     for (const other of this.connector.peers.values()) if (other.link?.isSlow) return
@@ -422,6 +421,8 @@ export class Links {
     this.topics.opened(now, link)
     if (link.version >= 6) link.sendResume()
     this.requests.opened(now, link)
+    link.speedTest.timed(now, link.window.roundTripMs)
+    link.probeForSpeedTest(now)
     // If the peer has restarted, notify the application that it may have missed messages. This
     // comes last, because the application's listener may send on this link.
     const { peer, instanceId } = link

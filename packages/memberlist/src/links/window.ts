@@ -37,7 +37,7 @@ const MIN_BYTES = 3 * MIN_PIECE_BYTES
  */
 const LOSS_BURST_BYTES = 32 * 1024
 /** A thin line cannot make a round trip this quickly. */
-const NEAR_MS = 10
+export const NEAR_MS = 10
 /** Even the slowest line confirms a record in this time. */
 const BLOCKED_MS = 900
 /** How long we watch a saturated line before we state its rate. */
@@ -73,7 +73,9 @@ export class LinkWindow {
   private grewAt: number | undefined = Number.NEGATIVE_INFINITY
   private isLifted = false
   /** The shortest round trip so far. */
-  private roundTripMs: number
+  roundTripMs: number
+  /** Until this time, padding may be holding up the slowest line. */
+  private paddedUntil = Number.NEGATIVE_INFINITY
   private readonly limits: LinkLimits
 
   constructor(limits: LinkLimits, roundTripMs: number, isLocal: boolean) {
@@ -146,7 +148,8 @@ export class LinkWindow {
       hasKeptUp(this.sample) &&
       this.roundTripMs <= (hasMessages ? BLOCKED_MS / 2 : NEAR_MS)
     if (oldest === undefined || this.hasRoom || !mayWiden) return Number.POSITIVE_INFINITY
-    return Math.max(0, Math.ceil(Math.max(oldest.sentAt, this.sample.since) + BLOCKED_MS - now))
+    const silentSince = Math.max(oldest.sentAt, this.sample.since, this.paddedUntil)
+    return Math.max(0, Math.ceil(silentSince + BLOCKED_MS - now))
   }
 
   /** How much longer answers may be late because the window began narrower than the line. */
@@ -159,14 +162,22 @@ export class LinkWindow {
     this.bytes = this.limits.waitingBytes
   }
 
+  /** Makes room for all that may wait in a socket, and for the headers of its frames. */
+  provedFast(): void {
+    this.resize(Math.max(this.bytes, this.limits.waitingBytes + this.limits.partBytes))
+  }
+
+  /** Records how much padding is in flight. */
+  padded(now: number, bytes: number): void {
+    this.paddedUntil = now + (8 * bytes) / this.limits.minKbitPerSecond
+  }
+
   /** Removes the limit for good. */
   lift(): void {
     this.isLifted = true
   }
 
   timed(roundTripMs: number): void {
-    if (roundTripMs <= NEAR_MS && !this.isNear && !this.wasSlow)
-      this.resize(Math.max(this.bytes, this.limits.firstWindowBytes))
     this.roundTripMs = Math.min(this.roundTripMs, roundTripMs)
   }
 

@@ -101,6 +101,8 @@ describe('a publisher that exits abruptly', () => {
   }, () => {
     for (let delayMs = 0; delayMs < 400; delayMs += 5) {
       const { network, a, b } = pair()
+      // Every real kernel takes a handshake, a round of padding and a short message.
+      network.network.throttle(a.index, { kbitPerSecond: 1_000_000, sendBufferBytes: 16_384 })
       for (const end of [...a.ends]) end.reset()
       a.publish('t', 'last')
       network.run(delayMs)

@@ -1,27 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { encodeFrame } from '../../src/links/frame.ts'
+import { behindLine, text } from './line.ts'
 import { Network } from './network.ts'
-
-/** Member "a" is behind a line, which its links to all others share. */
-function behindLine(kbitPerSecond, { peers = 1, version = 6, delayMs = 15 } = {}) {
-  const network = new Network(1, {}, [delayMs, delayMs])
-  const names = Array.from({ length: peers }, (_, index) => `b${index}`)
-  for (const name of names) network.versions.set(name, version)
-  const [a, ...others] = network.meet('a', ...names)
-  const { up } = network.network.throttle(a.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
-  for (const other of others) other.subscribe('t')
-  a.publish('t', 'first')
-  network.run(2_000)
-  const msUntil = (isDone) => {
-    const since = network.now
-    while (!isDone() && network.now - since < 300_000) network.run(10)
-    return network.now - since
-  }
-  const [end] = a.ends
-  return { network, a, b: others[0], others, up, end, msUntil }
-}
-
-const text = (bytes) => 'x'.repeat(bytes + 1)
 
 describe.each([5, 6])('a line of 64 kbit/s for each peer of version %i', (version) => {
   it.each([1, 4])('carries a large message to %i of them at nearly its rate', (peers) => {

@@ -1,6 +1,7 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
-import { deploy, untilAborted } from './support.ts'
+import { deployBehindLine } from './slow-line.ts'
+import { untilAborted } from './support.ts'
 
 const value = 'x'.repeat(1_000)
 const senders = {
@@ -16,9 +17,8 @@ describe.each([
   [2_000, 2_000],
 ])('a process that shares a line of %i kbit/s between two peers', (kbitPerSecond, count) => {
   it.each(Object.entries(senders))('keeps its lock during a burst of %s', async (_kind, send) => {
-    const { world, all } = await deploy(3)
+    const { world, all } = await deployBehindLine(3, 2, kbitPerSecond)
     const [edge, ...others] = all.toReversed()
-    world.network.throttle(edge.machine.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
     let received = 0
     for (const { cluster } of others) {
       cluster.topic('t').subscribe(() => received++)
@@ -42,8 +42,7 @@ describe.each([
     ['the leader', 0],
     ['another process', 2],
   ])('lets every process win a claim during its map writes, if it is %s', async (_role, at) => {
-    const { world, all } = await deploy(3)
-    world.network.throttle(all[at].machine.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
+    const { world, all } = await deployBehindLine(3, at, kbitPerSecond)
     for (let index = 0; index < count; index++) void senders['map writes'](all[at].cluster, index)
     void all[at].cluster.topic('t').publish('written')
     await world.advance(4_000)

@@ -1,10 +1,9 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
-import { deploy, deployWithCoordinator } from './support.ts'
+import { deployBehindLine } from './slow-line.ts'
 
-async function behindLine(at, kbitPerSecond, start = deploy) {
-  const { world, all } = await start(2)
-  world.network.throttle(all[at].machine.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
+async function behindLine(at, kbitPerSecond, { hasCoordinator = false } = {}) {
+  const { world, all } = await deployBehindLine(2, at, kbitPerSecond, hasCoordinator)
   const [writer, other] = [all[at].cluster, all[1 - at].cluster]
   const write = (count, bytes) => {
     for (let index = 0; index < count; index++)
@@ -76,15 +75,15 @@ describe.each([
 })
 
 it('wakes the next holder at a coordinator only after the last parts of a large value', async () => {
-  expect(await handOver(await behindLine(1, 512, deployWithCoordinator), 1, 200_000)).toBe(1)
+  expect(await handOver(await behindLine(1, 512, { hasCoordinator: true }), 1, 200_000)).toBe(1)
 })
 
 it('makes no waiter at a coordinator poll out of turn while the writes are on their way', async () => {
-  expect(await handOver(await behindLine(1, 128, deployWithCoordinator), 200, 1_000)).toBe(200)
+  expect(await handOver(await behindLine(1, 128, { hasCoordinator: true }), 200, 1_000)).toBe(200)
 })
 
 it('passes a lock on at a coordinator if the writer crashes while its writes are on their way', async () => {
-  const line = await behindLine(1, 128, deployWithCoordinator)
+  const line = await behindLine(1, 128, { hasCoordinator: true })
   void line.world.advance(4_000).then(() => line.world.processes[1].powerOff())
   expect(await line.timed(handOver(line, 1_000, 1_000))).toBeLessThan(20_000)
 })
@@ -108,7 +107,7 @@ it('keeps a release behind published messages on a fast line, although a request
 })
 
 it('keeps the place of a waiter at a coordinator while its writes fill a slow line', async () => {
-  const { world, writer, other, write } = await behindLine(1, 128, deployWithCoordinator)
+  const { world, writer, other, write } = await behindLine(1, 128, { hasCoordinator: true })
   const order = []
   const calls = [other.lock('l', () => world.advance(4_000))]
   write(200, 1_000)
@@ -118,4 +117,19 @@ it('keeps the place of a waiter at a coordinator while its writes fill a slow li
   calls.push(other.lock('l', () => void order.push('second')))
   await world.during(Promise.all(calls))
   expect(order).toEqual(['first', 'second'])
+})
+
+it('gives the next holder on a LAN the first messages that were published under the lock', async () => {
+  const { world, all } = await deployBehindLine(3, 2, 10_000_000)
+  const [, next, holder] = all.map(({ cluster }) => cluster)
+  let count = 0
+  next.topic('t').subscribe(() => void count++)
+  const seen = new Promise((resolve) => {
+    void holder.lock('l', async () => {
+      resolve(next.lock('l', () => count))
+      await world.advance(500)
+      for (let index = 0; index < 10; index++) void holder.topic('t').publish('x'.repeat(8_000))
+    })
+  })
+  expect(await world.during(seen)).toBe(10)
 })
