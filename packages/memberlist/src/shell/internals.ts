@@ -47,6 +47,11 @@ export interface MemberlistInternals {
   /** Resolves join addresses to endpoints, which is the first step of `join`. Never rejects. */
   resolve(addresses: readonly string[]): Promise<readonly JoinOutcome[]>
   /**
+   * Like `resolve`, but with one promise for each address, so that a slow name does not hold up the
+   * others. Overlapping calls share the lookups that are in progress.
+   */
+  resolveEach(addresses: readonly string[]): Promise<readonly JoinOutcome[]>[]
+  /**
    * Makes one attempt to join addresses that discovery has found. Unlike `join`, it may refuse a
    * former member's address if another cluster is there now. See `JoinRule`.
    */
@@ -138,6 +143,7 @@ export function createInternals(
       return leaving.hasLeft || node.isClosed
     },
     resolve: (addresses) => joiner.resolve(addresses),
+    resolveEach: (addresses) => joiner.resolveEach(addresses),
     async joinListed(addresses) {
       leaving.checkPresent()
       return await joiner.join(addresses, { retry: false }, false)

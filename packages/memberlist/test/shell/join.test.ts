@@ -1,10 +1,12 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Recorder } from '../../src/checks/recorder.ts'
 import type { JoinResult, Resolver, StreamConnection } from '../../src/index.ts'
+import { OwnAddress } from '../../src/shell/join/own-address.ts'
 import { writeErr } from '../../src/wire/err.ts'
 import { Writer } from '../../src/wire/writer.ts'
 import { bytes } from './bytes.ts'
 import { failure } from './errors.ts'
+import { slowResolver } from './slow-resolver.ts'
 import { addressOf, VirtualCluster } from './virtual-cluster.ts'
 
 /** A resolver that answers from a table, and counts how often it was asked. */
@@ -445,5 +447,84 @@ describe('an interrupted join()', () => {
     const [a, b] = await cluster.startAll(['a', 'b'])
     await cluster.finish(a.leave())
     await failure('ERR_CLOSED', () => a.join([addressOf(b)]))
+  })
+})
+
+describe('join() with names that resolve slowly', () => {
+  it('joins a live address, and reports the name that has not resolved', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a')
+    const b = await cluster.start('b', { resolver: slowResolver({ live: ['10.0.0.1', 10] }) })
+    const joining = b.join(['silent', 'live'], { retry: false })
+    await cluster.elapse(400)
+    expect(a.members).toHaveLength(2)
+    expect(summary(await cluster.finish(joining))).toEqual([
+      ['silent', undefined, 'ERR_TIMEOUT'],
+      ['live', '10.0.0.1', undefined],
+    ])
+  })
+
+  it('reports no error for a name that a retry has resolved and joined', async () => {
+    await using cluster = new VirtualCluster()
+    await cluster.start('a')
+    const table = {}
+    const b = await cluster.start('b', { resolver: slowResolver(table) })
+    const joining = b.join(['seed'])
+    await cluster.elapse(10)
+    Object.assign(table, { seed: ['10.0.0.1', 10] })
+    expect(summary(await cluster.finish(joining))).toEqual([['seed', '10.0.0.1', undefined]])
+  })
+
+  it('chooses its own address from all prompt answers together, and considers late ones afterwards', async () => {
+    await using cluster = new VirtualCluster()
+    const choose = vi.spyOn(OwnAddress.prototype, 'choose')
+    onTestFinished(() => choose.mockRestore())
+    const resolver = slowResolver({ own: ['10.0.0.1', 100], late: ['10.0.0.8', 400] })
+    const a = await cluster.start('a', { resolver })
+    await cluster.finish(a.join(['10.0.0.9', 'own', 'late'], { retry: false }))
+    expect(choose.mock.calls.flat()).toEqual([['10.0.0.9', '10.0.0.1'], ['10.0.0.8']])
+  })
+
+  it('does not join a stranger at a saved address before the join address has resolved', async () => {
+    await using cluster = new VirtualCluster()
+    await cluster.start('stranger')
+    await cluster.start('seed')
+    const a = await cluster.start('a', { resolver: slowResolver({ seed: ['10.0.0.2', 400] }) })
+    a.internal.restore(['b/10.0.0.1:7946'], { name: 'former' })
+    await cluster.finish(a.join(['seed', 'b/10.0.0.1:7946']))
+    expect(a.members.map(({ name }) => name)).toEqual(['a', 'seed'])
+  })
+})
+
+describe('the error of a failed join', () => {
+  async function messageFor(addresses: string[], options = {}): Promise<string> {
+    await using cluster = new VirtualCluster()
+    await cluster.start('a')
+    const resolver = tableResolver({ e: ['10.0.0.9'] })
+    const b = await cluster.start('b', { resolver, ...options })
+    return (await failure('ERR_JOIN', cluster.finish(b.join(addresses, { retry: false })))).message
+  }
+
+  it('begins with the address that answered but does not have the key', async () => {
+    expect(
+      await messageFor(['10.0.0.9', '10.0.0.1:7946'], { secretKey: Buffer.alloc(16) }),
+    ).toMatch(/^An address was reached, but the join failed\. 10\.0\.0\.1:7946 /)
+  })
+
+  it('says that an address was reached if the merge hook refuses its members', async () => {
+    const merge = (): never => {
+      throw new Error('not ours')
+    }
+    expect(await messageFor(['10.0.0.1'], { delegate: { merge } })).toMatch(
+      /^An address was reached/,
+    )
+  })
+
+  it('gives the DNS name of an endpoint that could not be reached', async () => {
+    expect(await messageFor(['e'])).toMatch(/^None of the addresses to join could be reached\. e: /)
+  })
+
+  it.each(['10.0.0.9:7946', 'nowhere'])('names the address %s once', async (address) => {
+    expect((await messageFor([address])).split(address)).toHaveLength(2)
   })
 })

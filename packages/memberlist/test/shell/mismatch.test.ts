@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
 import { Memberlist } from '../../src/index.ts'
-import { wasTurnedAway } from '../../src/shell/join/mismatch.ts'
+import { wasTurnedAway } from '../../src/shell/join/join.ts'
 
 const [one, two] = [1, 2].map((byte) => ({ secretKey: new Uint8Array(16).fill(byte) }))
 

@@ -60,8 +60,8 @@ const REDUNDANT_MS = 6_000
  */
 const OUTAGE_MS = 5_500
 /**
- * How long a new process waits to be contacted if discovery lists only its own address. It may be
- * the restarted seed of a running cluster, whose members try to reach that address twice a second.
+ * How long a new process waits to be contacted if discovery lists its own address. It may be
+ * a restarted seed of a running cluster, whose members try to reach that address twice a second.
  */
 const SEED_GRACE_MS = 700
 /**
@@ -139,10 +139,10 @@ export class Search {
       isEarly || !this.isRedundant(source) || round === undefined || isConclusive(round)
     const rounds = this.polls.filter(counts).map(({ round }) => round)
     if (!rounds.every((round) => round !== undefined)) return false
-    // In two cases, having no peers does not prove that we are the first process. A member may have
-    // answered our join and then been declared failed, as happens when it advertises a wrong
-    // address. Or this process may be a restarted seed that the other members are about to contact.
-    if ((this.hasFoundOthers || this.mayBeRestartedSeed) && this.isAlone) return false
+    if (this.mayBeRestartedSeed) return false
+    // A member may have answered our join and then been declared failed, as happens when it
+    // advertises a wrong address. Having no peers then does not prove that we are the first process.
+    if (this.hasFoundOthers && this.isAlone) return false
     return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
   }
 
@@ -228,16 +228,17 @@ export class Search {
   }
 
   /**
-   * Whether we have just started, and no source has listed another process. We may then be the
-   * restarted seed of a running cluster whose members are about to contact us. That is not a
-   * concern if a source is a registry, because a registry would list those members.
+   * Whether we have just started at a listed address. We may then be a restarted seed of a running
+   * cluster whose members are about to contact us. Meeting the other seeds does not rule that out,
+   * since they may have restarted too. There is no such concern if a source is a registry, because
+   * a registry would list the running members.
    */
   private get mayBeRestartedSeed(): boolean {
     if (this.host.clock.now() >= this.startedAt + SEED_GRACE_MS) return false
-    const listsOnlyUs = ({ source, round }: Poll): boolean =>
+    const listsUs = ({ source, round }: Poll): boolean =>
       source.withdraw === undefined &&
-      round?.outcomes.every(({ result }) => result === 'self') === true
-    return this.polls.length > 0 && this.polls.every(listsOnlyUs)
+      round?.outcomes.some(({ result }) => result === 'self') === true
+    return this.polls.length > 0 && this.polls.every(listsUs)
   }
 
   /**

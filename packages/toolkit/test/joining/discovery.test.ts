@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { Memberlist, MemoryNetwork } from '@hearsay/memberlist'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { globalClock } from '../../../memberlist/src/clock.ts'
+import { slowResolver } from '../../../memberlist/test/shell/slow-resolver.ts'
 import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
 import { clusterSettings } from '../../src/config/settings.ts'
 import { reasonsOf } from '../../src/discovery/evidence.ts'
@@ -16,7 +17,7 @@ const key = Buffer.alloc(32, 1).toString('base64')
 const settings = (options, environment = {}) =>
   clusterSettings({ app: 'shop', ...options }, environment)
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))
 afterEach(() => vi.useRealTimers())
 
 /**
@@ -103,6 +104,18 @@ describe('the search for peers', () => {
     await started
     host.members = () => [host.self()]
     expect(search).toMatchObject({ isExhaustive: false, hasFoundOthers: true })
+  })
+
+  it.each([
+    [['a self', 'b joined'], false],
+    [['a self', 'b refused'], false],
+    [['b joined'], true],
+  ])('with the result %j, is complete before 0.7 s: %s', async (answer, isComplete) => {
+    const { search } = searching({ join: () => answer })
+    await vi.advanceTimersByTimeAsync(699)
+    expect(search.isExhaustive).toBe(isComplete)
+    await vi.advanceTimersByTimeAsync(1)
+    expect(search.isExhaustive).toBe(true)
   })
 
   it('ignores a dead address as soon as the discovery source stops listing it', async () => {
@@ -211,6 +224,23 @@ describe('a seed that restarts without any join address', () => {
     const again = await cluster.start('again', { at: { host, port } })
     await cluster.until(() => again.members.length > 1, 1_000)
     expect(again.members.map(({ name }) => name)).toEqual(['a', 'again', 'b'])
+  })
+})
+
+describe('joining a list in which one name gets no answer from DNS', () => {
+  it('joins the other name, and repeats only the lookup that has finished', async () => {
+    await using cluster = new VirtualCluster()
+    const seed = await cluster.start('seed')
+    const resolver = slowResolver({ live: [seed.local.host, 10] })
+    const addresses = vi.spyOn(resolver, 'addresses')
+    const list = await cluster.start('a', { resolver })
+    const joiner = new AddressJoiner(list, { ...globalClock, after: () => () => undefined }, true)
+    void joiner.join(['silent', 'live'])
+    await cluster.elapse(400)
+    expect(seed.members).toHaveLength(2)
+    void joiner.join(['silent', 'live'])
+    await cluster.elapse(400)
+    expect(addresses.mock.calls.map(([name]) => name)).toEqual(['silent', 'live', 'live'])
   })
 })
 

@@ -129,6 +129,37 @@ describe('In a cluster of two processes where `join` lists only the first (the s
   })
 })
 
+describe('In a cluster where `join` lists two seeds', () => {
+  const join = HOSTS.map((host) => `${host}:7946`)
+
+  test.each([2_100, 2_350])(
+    "seeds that restart together after %i ms have a third process's maps when they have joined",
+    { tags: 'slow' },
+    async (awayMs) => {
+      await using deployment = new Deployment(1)
+      const startSeeds = () => HOSTS.map((host) => deployment.start({ join }, { host }))
+      const seeds = startSeeds()
+      await deployment.advance(2_000)
+      const third = await deployment.join({ join }, { host: '10.0.9.3' })
+      await third.cluster.map('m').set('k', 'real')
+      for (const seed of seeds) await seed.stop()
+      await deployment.advance(awayMs)
+      const values = startSeeds().map((seed) =>
+        seed.started.then(() => seed.cluster.map('m').get('k')),
+      )
+      expect(await deployment.during(Promise.all(values))).toEqual(['real', 'real'])
+    },
+  )
+
+  test('a seed that finds the other one running does not wait to be contacted', async () => {
+    await using deployment = new Deployment(1)
+    await ready(deployment, 0)
+    const startedAt = deployment.now
+    await ready(deployment, 1, join)
+    expect(deployment.now - startedAt).toBeLessThan(300)
+  })
+})
+
 describe("When a cluster's last process leaves while a new process runs at a former member's address,", () => {
   async function leaveLast(deployment, startHeir) {
     const last = await ready(deployment, 0)

@@ -50,12 +50,12 @@ describe('the first process of a cluster, whose join list names a host on which 
     return { world, other, join }
   }
 
-  it('is ready within half a second', async () => {
+  it('is ready within a second', async () => {
     const { world, join } = await start()
     const since = world.now
     const first = await world.join({ join })
     expect([first.cluster.health().ready, first.warnings]).toEqual([true, []])
-    expect(world.now - since).toBeLessThan(500)
+    expect(world.now - since).toBeLessThan(1_000)
   })
 
   it('warns about a possible service mesh sidecar if that host accepts connections and then closes them', async () => {

@@ -107,9 +107,9 @@ it.each([0, 7_000])(
 )
 
 describe('the first process of a cluster, whose join list contains an address that refuses connections,', () => {
-  it('is ready at once, and becomes the owner of keys', async () => {
+  it('is ready within a second, and becomes the owner of keys', async () => {
     const { first, elapsedMs } = await startFirst()
-    expect(elapsedMs()).toBeLessThan(500)
+    expect(elapsedMs()).toBeLessThan(1_000)
     expect(first.cluster.health()).toMatchObject({ ready: true, status: 'healthy' })
     expect(first.cluster.owner('key')?.name).toBe(first.name)
   })

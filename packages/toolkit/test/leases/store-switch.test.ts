@@ -399,29 +399,39 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   })
 })
 
-it('a process that was paused while the cluster switched to a coordinator does not win its claims or locks a second time', {
-  tags: 'simulation',
-}, async () => {
-  const { world } = await deploy(0)
-  const old = [1, 2, 3].map(() => world.start({ minimum: 2 }))
-  await world.advance(10_000)
-  const [sleeper, ...others] = old
-  const options = { minimum: 2, coordinator: world.coordinator() }
-  sleeper.pause(60_000)
-  const winner = await world.join(options)
-  const second = await world.join(options)
-  for (const each of others) await each.stop()
-  await world.advance(30_000)
-  expect(await winner.cluster.claim('job', anHour)).toBe(true)
-  const lease = await hold(winner)
-  // The sleeper makes up the minimum again.
-  await second.stop()
-  await world.during(sleeper.turn())
-  const tries = [sleeper.cluster.claim('job', anHour), takeOver(sleeper, lease, 30_000)]
-  expect(await world.during(Promise.all(tries))).toEqual([false, 'ERR_TIMEOUT'])
-  expect(sleeper.warnings).toContainEqual(expect.stringContaining('Set HEARSAY_COORDINATOR'))
-  expect(await sleeper.cluster.lock('y', () => 'ran')).toBe('ran')
-})
+it.each([
+  { seed: 3, outcomes: ['ERR_TIMEOUT'] },
+  // With this timing, the vote that the sleeper restarts has no quorum until the holder's lease ends.
+  { seed: 1, outcomes: ['ERR_TIMEOUT', 'alone'] },
+])(
+  'a process that was paused while the cluster switched to a coordinator does not win its claims or locks a second time (seed $seed)',
+  {
+    tags: 'simulation',
+  },
+  async ({ seed, outcomes }) => {
+    const { world } = await deploy(0, {}, seed)
+    const old = [1, 2, 3].map(() => world.start({ minimum: 2 }))
+    await world.advance(10_000)
+    const [sleeper, ...others] = old
+    const options = { minimum: 2, coordinator: world.coordinator() }
+    sleeper.pause(60_000)
+    const winner = await world.join(options)
+    const second = await world.join(options)
+    for (const each of others) await each.stop()
+    await world.advance(30_000)
+    expect(await winner.cluster.claim('job', anHour)).toBe(true)
+    const lease = await hold(winner)
+    // The sleeper makes up the minimum again.
+    await second.stop()
+    await world.during(sleeper.turn())
+    const tries = [sleeper.cluster.claim('job', anHour), takeOver(sleeper, lease, 30_000)]
+    const [hasWon, outcome] = await world.during(Promise.all(tries))
+    expect(hasWon).toBe(false)
+    expect(outcomes).toContain(outcome)
+    expect(sleeper.warnings).toContainEqual(expect.stringContaining('Set HEARSAY_COORDINATOR'))
+    expect(await sleeper.cluster.lock('y', () => 'ran')).toBe('ran')
+  },
+)
 
 describe('in a cluster without a coordinator, a new process that has a coordinator configured', () => {
   it.each([

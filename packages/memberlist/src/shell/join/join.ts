@@ -89,13 +89,14 @@ interface Joining {
 /**
  * Joins all addresses, and all endpoints of each DNS name, in parallel. Go joins them one after the
  * other, so that each dead address costs a whole timeout.
- * @param lookups the pending DNS lookups. The endpoints of each are joined as soon as it finishes
+ * @param lookups the pending DNS lookup of each address, whose endpoints are joined at once
  */
 export async function joinAll(
+  addresses: readonly string[],
   lookups: readonly Promise<readonly JoinOutcome[]>[],
   { clock, signal, reach, seedTimeoutMs, reached, listen, ended }: Joining,
 ): Promise<JoinResult> {
-  const found: (readonly JoinOutcome[])[] = lookups.map(() => [])
+  const found: (readonly JoinOutcome[] | undefined)[] = []
   const joined = new Map<string, JoinOutcome>()
   const others = new Map<string, JoinOutcome>()
   const run = widening(clock)
@@ -114,8 +115,9 @@ export async function joinAll(
       else others.set(keyOf(outcome), outcome)
     }
     const attempts = lookups.map(async (lookup, index) => {
-      found[index] = await lookup
-      await Promise.all(found[index].map((target) => run(() => attempt(target))))
+      const targets = await lookup
+      found[index] = targets
+      await Promise.all(targets.map((target) => run(() => attempt(target))))
     })
     void Promise.allSettled(attempts).then(() => {
       cancelTimeout?.()
@@ -123,8 +125,9 @@ export async function joinAll(
       resolve()
     })
   })
-  const own = found
-    .flat()
+  const retried = new Set([...joined.values()].map(({ address }) => address))
+  const own = addresses
+    .flatMap((address, index) => found[index] ?? (retried.has(address) ? [] : unresolved(address)))
     .map((target) => joined.get(keyOf(target)) ?? others.get(keyOf(target)) ?? unanswered(target))
   // A concurrent retry may have resolved a name to additional endpoints.
   const outcomes = [...own, ...[...joined.values()].filter((outcome) => !own.includes(outcome))]
@@ -150,6 +153,13 @@ function isJoined({ local, error }: JoinOutcome): boolean {
   return !local && error === undefined
 }
 
+function unresolved(address: string): JoinOutcome {
+  const data = { address: withoutSecrets(address) }
+  const text = `"${data.address}" has not resolved yet, although other addresses have answered.`
+  const error = new MemberlistError('ERR_TIMEOUT', text, { data })
+  return { address, name: undefined, resolved: undefined, local: false, error }
+}
+
 function unanswered(target: JoinOutcome): JoinOutcome {
   if (target.resolved === undefined) return target
   const { host, port } = target.resolved
@@ -172,7 +182,7 @@ export async function resolveAll(
 }
 
 /** Resolves one address to an outcome per endpoint, or to a single outcome with the error. */
-async function resolveOne(
+export async function resolveOne(
   { resolver, defaultPort, requireNodeNames }: AddressOptions,
   address: string,
   signal: AbortSignal,
@@ -207,24 +217,40 @@ export function checkJoinAddresses(addresses: readonly string[]): void {
   }
 }
 
+/** Whether the join connected, but the peer then closed the stream or sent an unusable reply. */
+export function wasTurnedAway({ error }: JoinOutcome): boolean {
+  const isBrokenOff = error?.code === 'ERR_UNREACHABLE' && error.cause instanceof MemberlistError
+  return isBrokenOff || error?.code === 'ERR_PROTOCOL'
+}
+
+/** Describes a failed attempt, and adds its address unless the error already has it. */
+function reasonOf({ address, resolved, error }: JoinOutcome): string {
+  const shown = withoutSecrets(address)
+  const message = error?.message ?? ''
+  const isLiteral = resolved !== undefined && shown.includes(resolved.host)
+  return message.includes(isLiteral ? shown : `"${shown}"`) ? message : `${shown}: ${message}`
+}
+
 export function joinFailed(result: JoinResult): MemberlistError {
-  const reasons = result.errors.map(
-    ({ address, error }) => `${withoutSecrets(address)}: ${error?.message ?? ''}`,
+  // The addresses that answered come first, since their errors say what to fix.
+  const reached = result.errors.filter(
+    (each) => wasTurnedAway(each) || each.error?.code === 'ERR_DELEGATE',
   )
+  const reasons = [...new Set([...reached, ...result.errors])].map(reasonOf)
+  const summary =
+    reached.length > 0
+      ? 'An address was reached, but the join failed.'
+      : 'None of the addresses to join could be reached.'
   const shown = reasons.slice(0, 5).join(' ')
   const more = reasons.length > 5 ? ` And ${reasons.length - 5} more.` : ''
-  return new MemberlistError(
-    'ERR_JOIN',
-    `None of the addresses to join could be reached. ${shown}${more}`,
-    {
-      data: {
-        outcomes: result.outcomes.map((each) => ({
-          ...each,
-          address: withoutSecrets(each.address),
-        })),
-      },
+  return new MemberlistError('ERR_JOIN', `${summary} ${shown}${more}`, {
+    data: {
+      outcomes: result.outcomes.map((each) => ({
+        ...each,
+        address: withoutSecrets(each.address),
+      })),
     },
-  )
+  })
 }
 
 export function nameRequired(address: string): MemberlistError {

@@ -15,6 +15,7 @@ import {
   joinAll,
   joinFailed,
   resolveAll,
+  resolveOne,
   summaryOf,
   type Target,
 } from './join.ts'
@@ -60,6 +61,8 @@ export class Joiner {
   private readonly underWay = new Set<Promise<unknown>>()
   /** The DNS lookups that retries have in progress, by address. */
   private readonly resolving = new Map<string, Promise<JoinOutcome[]>>()
+  /** The DNS lookups that the toolkit's discovery has in progress, by address. */
+  private readonly discovering = new Map<string, Promise<JoinOutcome[]>>()
   /** The push/pulls in progress that a retry can reuse, by endpoint. */
   private readonly reaching = new Map<string, Promise<boolean>>()
   /**
@@ -97,11 +100,14 @@ export class Joiner {
     if (isAsked) for (const address of addresses) seeds.list(address, FOR_GOOD)
     const unchecked: Promise<boolean>[] = []
     const joinsEnded = () => within(node.clock, ANSWER_MS, Promise.allSettled(unchecked), true)
+    let lookups: Promise<JoinOutcome[]>[] = []
     const attempt = this.attempt(addresses, {
       listedUntil: isRetried ? FOR_GOOD : undefined,
       signals: [signal, timeout],
-      lookUp: (signal) => [this.resolve(addresses, signal)],
+      lookUp: (signal) => (lookups = this.resolveEach(addresses, signal, new Map())),
       reach: async (target, signal) => {
+        // Whether a saved address may be joined depends on where the join addresses lead.
+        if (seeds.isOnlySaved(target)) await Promise.all(lookups)
         const isTrusted = isAsked ? !seeds.isOnlySaved(target) : rule.trusts(target)
         if (isAsked && isTrusted) seeds.readmit(target.resolved)
         if (!isTrusted && !(await rule.allows(target, signal, joinsEnded))) {
@@ -137,8 +143,37 @@ export class Joiner {
     signal: AbortSignal = this.closing.signal,
   ): Promise<JoinOutcome[]> {
     const found = await resolveAll(addresses, this.addressOptions, signal)
-    await this.node.ownAddress.choose(found.flatMap(({ resolved }) => resolved?.host ?? []))
+    await this.chooseOwnAddress(found)
     return found
+  }
+
+  /**
+   * Resolves each address separately. The first result waits up to `STALL_MS` for the others,
+   * because this member chooses its advertised address only once, and prefers one that is listed.
+   * @param running the lookups in progress that this call may reuse
+   */
+  resolveEach(
+    addresses: readonly string[],
+    signal: AbortSignal = this.closing.signal,
+    running = this.discovering,
+  ): Promise<JoinOutcome[]>[] {
+    const { clock } = this.node
+    const run = widening(clock)
+    const lookUp = (address: string): Promise<JoinOutcome[]> =>
+      shared(running, address, () => run(() => resolveOne(this.addressOptions, address, signal)))
+    const found: JoinOutcome[][] = []
+    const lookups = addresses.map(async (address, index) => (found[index] = await lookUp(address)))
+    const considered = Promise.race(lookups).then(async () => {
+      await within(clock, STALL_MS, Promise.all(lookups), true)
+      const early = new Set(found)
+      await this.chooseOwnAddress(found.flat())
+      return early
+    })
+    return lookups.map(async (lookup) => {
+      const [targets, early] = await Promise.all([lookup, considered])
+      if (!early.has(targets)) await this.chooseOwnAddress(targets)
+      return targets
+    })
   }
 
   /**
@@ -216,6 +251,10 @@ export class Joiner {
     this.cancelWatch?.()
   }
 
+  private chooseOwnAddress(found: readonly JoinOutcome[]): Promise<void> {
+    return this.node.ownAddress.choose(found.flatMap(({ resolved }) => resolved?.host ?? []))
+  }
+
   private async attempt(
     addresses: readonly string[],
     { listedUntil, signals = [], lookUp, reach }: Attempt,
@@ -231,7 +270,7 @@ export class Joiner {
       if (listedUntil !== undefined && !this.node.isClosed) this.seeds.add(found, listedUntil)
       return found
     })
-    const attempt = joinAll(lookups, {
+    const attempt = joinAll(addresses, lookups, {
       clock,
       signal,
       seedTimeoutMs: Math.max(TIMEOUT_MS, prepared.settings.tcpTimeoutMs / 5),

@@ -25,12 +25,6 @@ export interface Mismatch {
   persists(): Promise<boolean>
 }
 
-/** Whether the join connected, but the peer then closed the stream or sent an unusable reply. */
-export function wasTurnedAway({ error }: JoinOutcome): boolean {
-  const isBrokenOff = error?.code === 'ERR_UNREACHABLE' && error.cause instanceof MemberlistError
-  return isBrokenOff || error?.code === 'ERR_PROTOCOL'
-}
-
 /**
  * Finds out whether a member refused a join because of its key or label. Never rejects.
  *

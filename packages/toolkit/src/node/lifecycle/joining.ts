@@ -191,7 +191,7 @@ export class Joining implements Feature {
       reasons.push({ code: 'bootstrap-timeout', message })
     }
     if (node.phase === 'ready' && !node.view.hasMinimum) {
-      const message = `${node.view.active.length} of the ${node.minimum} processes that \`minimum\` asks for are present, so nothing is owned, claimed or run. Start more, or check the network.`
+      const message = `${node.view.active.length} of the ${node.minimum} processes that \`minimum\` asks for are present, so this process runs no jobs and owns no keys. Start more, or check the network.`
       reasons.push({ code: 'below-minimum', message })
     }
     return reasons

@@ -1,13 +1,18 @@
 import { isLoopback } from '@hearsay/input'
-import { type JoinOutcome, type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import {
+  type JoinOutcome,
+  type Member,
+  type Memberlist,
+  MemberlistError,
+} from '@hearsay/memberlist'
 import {
   type CancelTimer,
   type Clock,
   DEFAULT_PORT,
   endpointText,
   localFailure,
-  mapWidening,
   shared,
+  widening,
   within,
 } from '@hearsay/memberlist/internal'
 import type { AddressOutcome, JoinReport } from './messages.ts'
@@ -64,7 +69,6 @@ export class AddressJoiner {
   private readonly clock: Clock
   private readonly hasFixedPort: boolean
   private readonly hasRegistry: boolean
-  private readonly resolving = new Map<string, Promise<readonly JoinOutcome[]>>()
   private readonly joining = new Map<string, Promise<AddressOutcome>>()
   /** The outcomes of recent successful joins, by address. Each is kept for `REJOIN_MS`. */
   private readonly reached = new Map<string, AddressOutcome>()
@@ -90,24 +94,23 @@ export class AddressJoiner {
 
   /** Tries to join each address, and reports the outcomes. Never rejects. */
   async join(addresses: readonly string[]): Promise<JoinReport> {
-    const { list } = this
-    const targets = await shared(this.resolving, addresses.join(), () =>
-      list.internal.resolve(addresses),
-    )
+    const { list, isFirstRound } = this
     // A registry (the temporary folder or a coordinator) may list addresses on this machine. Do not
     // keep those as seeds. The gossip member retries a seed after its process exits, and an
     // unrelated program may have taken the port by then.
     const isSeed = ({ resolved }: JoinOutcome): boolean =>
       !(this.hasRegistry && resolved !== undefined && this.isHere(resolved.host))
-    list.internal.addSeeds(targets.filter(isSeed), LISTED_MS)
-    // In the first call, join even the members that we already know. We may know them only because
-    // they contacted us, and only a join that we start detects a name conflict.
-    const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
-    this.isFirstRound = false
-    const known = new Set(others.map(({ host, port }) => endpointText(host, port)))
-    const outcomes = await mapWidening(this.clock, targets, (target) =>
-      this.joinTarget(target, known),
-    )
+    const run = widening(this.clock)
+    const attempts = list.internal.resolveEach(addresses).map(async (lookup) => {
+      const targets = await lookup
+      list.internal.addSeeds(targets.filter(isSeed), LISTED_MS)
+      // In the first call, join even the members that we already know. We may know them only
+      // because they contacted us, and only a join that we start detects a name conflict.
+      const known = isFirstRound ? [] : list.members
+      this.isFirstRound = false
+      return await Promise.all(targets.map((target) => run(() => this.joinTarget(target, known))))
+    })
+    const outcomes = (await Promise.all(attempts)).flat()
     return {
       outcomes,
       nameTaken: list.nameTakenBy && this.nameTaken,
@@ -122,14 +125,15 @@ export class AddressJoiner {
 
   private async joinTarget(
     { address: listed, name, resolved, error }: JoinOutcome,
-    known: ReadonlySet<string>,
+    known: readonly Member[],
   ): Promise<AddressOutcome> {
     if (resolved === undefined) {
       return { address: listed, result: 'unresolved', problem: error?.message }
     }
     const { host, port } = resolved
     const address = endpointText(host, port)
-    if (known.has(address)) return { address, result: 'joined' }
+    const isKnown = known.some((each) => each.port === port && each.host === host && !each.local)
+    if (isKnown) return { address, result: 'joined' }
     const outcome = await this.joinListed(host, port, name)
     const isAnyPort = !this.hasFixedPort && port === DEFAULT_PORT && !listed.endsWith(`:${port}`)
     if (!isAnyPort || outcome.result === 'failed') return outcome
