@@ -33,8 +33,11 @@ export const kvExport = clientCommand({
   },
   introducesAgent: true,
   examples: [
-    ['hearsay kv export keys.ndjson', 'all keys of the agent at 127.0.0.1:4001'],
-    ['hearsay kv export config.ndjson --prefix config/', 'export only the keys under config/'],
+    ['hearsay kv export "keys-$(date +%F).ndjson"', 'all keys of the agent at 127.0.0.1:4001'],
+    [
+      'hearsay kv export "config-$(date +%F).ndjson" --prefix config/',
+      'export only the keys under config/',
+    ],
   ],
   run: async (invocation) => {
     const { client, operands, output, io, values } = invocation
@@ -104,8 +107,8 @@ export const kvImport = clientCommand({
   ],
   flags: { prefix: prefixFlag },
   examples: [
-    ['hearsay kv import keys.ndjson', 'import through the agent at 127.0.0.1:4001'],
-    ['hearsay kv import keys.ndjson --prefix config/', 'restore only these keys'],
+    ['hearsay kv import keys-2027-01-31.ndjson', 'import through the agent at 127.0.0.1:4001'],
+    ['hearsay kv import keys-2027-01-31.ndjson --prefix config/', 'restore only these keys'],
     [
       'hearsay kv export | hearsay kv import --http 127.0.0.1:4002',
       'copy the keys from one cluster to another',

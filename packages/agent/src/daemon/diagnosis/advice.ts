@@ -220,10 +220,13 @@ export const steps = {
   dataGone: (_name: string, info: MemberInfo): Step[] => [
     step(
       'If no other member has its keys, save them before it stops.',
-      'hearsay kv export keys.ndjson --http THAT_AGENT',
+      'hearsay kv export saved-DATE.ndjson --http THAT_AGENT',
     ),
     step('Restart it. It copies the keys of the members that run.', commandFor('restart', info)),
-    step('If you saved the keys, load them.', 'hearsay kv import keys.ndjson --http THAT_AGENT'),
+    step(
+      'If you saved the keys, load them.',
+      'hearsay kv import saved-DATE.ndjson --http THAT_AGENT',
+    ),
   ],
   dataCopy: (): Step[] => [step(copyRemedy.join), step(copyRemedy.stayAlone)],
   lockHeld: (lock: string, info: MemberInfo): Step[] => [
@@ -265,16 +268,16 @@ export const steps = {
   storeVersion: (): Step[] => [
     step(
       'Stop writing, and save the keys of an old agent.',
-      'hearsay kv export keys.ndjson --http OLD_AGENT',
+      'hearsay kv export saved-DATE.ndjson --http OLD_AGENT',
     ),
-    step('Load them into a new agent.', 'hearsay kv import keys.ndjson --http NEW_AGENT'),
+    step('Load them into a new agent.', 'hearsay kv import saved-DATE.ndjson --http NEW_AGENT'),
     step('Upgrade all remaining agents. The new ones are ready when the last old one is gone.'),
   ],
   storeWire: (): Step[] => [
     step('If this is the demo, stop it and start it like this.', 'npm start -- --kv go-example'),
     step(
       'Otherwise restart every agent with --kv go-example. Its store starts empty, so save the keys first.',
-      'hearsay kv export keys.ndjson',
+      'hearsay kv export saved-DATE.ndjson',
     ),
   ],
   storeFull: (): Step[] => [
