@@ -41,10 +41,11 @@ function parse(path: string): object {
 function texts(path: string, name: string, value: unknown): string[] {
   if (typeof value === 'string') return [value]
   if (typeof value === 'number' || typeof value === 'boolean') return [String(value)]
-  if (Array.isArray(value)) return value.flatMap((each) => texts(path, name, each))
+  if (Array.isArray(value))
+    return value.flatMap((each, index) => texts(path, `${name}[${index}]`, each))
   if (typeof value === 'object' && value !== null) {
     const pairs = Object.entries(value)
-    return pairs.map(([key, each]) => `${key}=${texts(path, name, each).join(',')}`)
+    return pairs.map(([key, each]) => `${key}=${texts(path, `${name}.${key}`, each).join(',')}`)
   }
   throw usageFailure(
     `${path}: "${name}" is ${String(value)}; it must be a string, number, boolean, list or object.`,

@@ -18,6 +18,9 @@ const FORMAT = 'hearsay-kv'
 const VERSION = 1
 /** Long enough for the largest value in base64, plus the longest key with every byte escaped. */
 const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
+const EDITED =
+  'An export cannot be edited, because each line has a checksum and the last line counts the keys. ' +
+  'To import only some keys, use --prefix. To load your own data, use `hearsay kv put KEY --file FILE`.'
 const GZIP_FIRST_BYTE = 0x1f
 /**
  * Matches the progress lines and messages of `kv export`. They end up in the exported file if a
@@ -93,13 +96,16 @@ export async function* entryLines(
     }
     if (!(isChecked && text.startsWith('{"key":'))) {
       const line = parseLine(lineSchema, text)
-      if (line === undefined) throw invalid(`is truncated or damaged after ${keys} keys`)
+      if (line === undefined)
+        throw invalid(`is truncated, damaged or edited after ${keys} keys`, EDITED)
       if ('keys' in line) {
-        if (line.keys !== keys) throw invalid(`has ${keys} keys, but ${line.keys} were exported`)
+        if (line.keys !== keys)
+          throw invalid(`has ${keys} keys, but ${line.keys} were exported`, EDITED)
         hasEnded = true
         return false
       }
-      if (intactEntry(line) === undefined) throw invalid(`is damaged after ${keys} keys`)
+      if (intactEntry(line) === undefined)
+        throw invalid(`is damaged or edited after ${keys} keys`, EDITED)
     }
     keys++
     return true
@@ -135,7 +141,8 @@ export function intactEntry(line: z.infer<typeof entrySchema>): ExportEntry | un
 
 function checkHeader(text: string): void {
   const header = parseLine(headerSchema, text)
-  if (header === undefined) throw invalid('is truncated, or was not written by `hearsay kv export`')
+  if (header === undefined)
+    throw invalid('is truncated, or was not written by `hearsay kv export`', EDITED)
   if (header.version > VERSION) throw invalid('was written by a later version of hearsay')
 }
 
@@ -194,6 +201,6 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
   yield [rest]
 }
 
-function invalid(what: string): CommandFailure {
-  return new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', `The file ${what}.`)
+function invalid(what: string, hint?: string): CommandFailure {
+  return new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', `The file ${what}.`, hint)
 }

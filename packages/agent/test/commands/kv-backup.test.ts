@@ -173,7 +173,7 @@ test('Import reports a backup as truncated, no matter at which byte it was cut o
 
 test.each([
   ['is truncated after 40 keys', (text) => text.replace('{"keys":40}', '')],
-  ['is damaged after 39 keys', (text) => text.replace('"k39"', '"k93"')],
+  ['is damaged or edited after 39 keys', (text) => text.replace('"k39"', '"k93"')],
   ['has 39 keys, but 40 were exported', (text) => text.replace(/.*"k39".*\n/, '')],
   ['goes on after the end of the export', (text) => text + text],
   ['was written by a later version of hearsay', (text) => text.replace(':1}', ':2}')],
@@ -183,6 +183,16 @@ test.each([
   const { exitCode, failure } = await ask(['kv', 'import', file])
   expect([exitCode, failure.message]).toEqual([1, `The file ${what}. Nothing was imported.`])
   expect(store.stats().keys).toBe(0)
+})
+
+test.each([
+  ['a changed key', (text) => text.replace('"a"', '"b"')],
+  ['no checksum', (text) => text.replace(/,"crc32":\d+/, '')],
+  ['a removed line', (text) => text.replace(/.*"a".*\n/, '')],
+  ['indented lines', (text) => text.replaceAll('{', '{\n  ')],
+])("The error for an export with %s says how to load one's own data", async (_, edit) => {
+  const read = Readable.from(entryLines([Buffer.from(edit(exportOf({ key: 'a' })))])).toArray()
+  await expect(read).rejects.toMatchObject({ hint: expect.stringContaining('hearsay kv put') })
 })
 
 test.each([

@@ -46,6 +46,8 @@ describe('A configuration file', () => {
   test.each([
     ['{"jion": "a"}', '"jion" is not a setting; expected one of insecure, join'],
     ['{"join": null}', '"join" is null; it must be a string'],
+    ['{"set": {"gossipNodes": null}}', '"set.gossipNodes" is null'],
+    ['{"join": ["a", null]}', '"join[1]" is null'],
     ['[1]', 'is not a JSON object'],
     ['{', 'is not JSON'],
   ])('that contains %s is rejected with an error that names the file', async (text, message) => {

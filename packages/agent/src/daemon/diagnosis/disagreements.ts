@@ -49,7 +49,7 @@ function apart(snapshot: Snapshot, mutual: readonly Disagreement[]): VerdictJson
     snapshot,
     {
       code: 'split',
-      text: `${namesText(names)} do not all hear each other.`,
+      text: `${namesText(names)} cannot all reach each other.`,
       why: 'They all answer this agent, but not each other: the network between them is cut.',
       members: names,
       steps: steps.oneWay(first, infoOf(snapshot, first)),

@@ -105,7 +105,7 @@ function alone(snapshot: Snapshot, group: readonly MissingMember[]): VerdictJson
     code: 'cut-off' as const,
     text: 'You are probably the one that is cut off.',
     why:
-      `${self} hears none of the others, and it is more likely that one member lost its network than ` +
+      `${self} can reach none of the others, and it is more likely that one member lost its network than ` +
       'that all the others did. Its view of them is out of date, and writes made here do not reach them.',
     members: [self],
     steps: steps.alone(...firstOf(snapshot, group)),
