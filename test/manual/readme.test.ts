@@ -94,6 +94,13 @@ describe('the example of requests in the README of the library', () => {
   })
 })
 
+it.each(['memberlist', 'kv'])('the unit test in the README of %s passes and ends', async (name) => {
+  const code = programsOf(`packages/${name}/README.md`).find((each) => each.includes('t.after'))
+  const program = runExample(`${name}-test.mjs`, code)
+  expect(await program.ended).toBe(0)
+  expect(program.lines).toContainEqual(expect.stringMatching(/ pass 1\b/))
+})
+
 describe('the example of a service in the README of the library', () => {
   it('finds the other instances on its host, and leaves gracefully when it is stopped', async () => {
     needs('loopback addresses')
