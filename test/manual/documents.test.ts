@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -49,12 +49,20 @@ function brokenBold(text: string): string[] {
     .map(([shown]) => shown)
 }
 
-describe.each(documents)('The document %s', (document) => {
-  const text = read(document)
-
-  it('has no broken bold markup', () => {
-    expect(brokenBold(text)).toEqual([])
+/** Finds the pages in a folder and below it, except for installed and generated files. */
+function pagesIn(folder: string): string[] {
+  return readdirSync(join(root, folder)).flatMap((name) => {
+    const path = `${folder}/${name}`
+    if (name.endsWith('.md')) return [path]
+    if (/\.|^(node_modules|dist)$/.test(name)) return []
+    return statSync(join(root, path)).isDirectory() ? pagesIn(path) : []
   })
+}
+
+const besideCode = ['bench', 'deploy', 'examples', 'interop', 'test'].flatMap(pagesIn)
+
+describe.each([...new Set([...documents, ...besideCode])])('The page %s', (document) => {
+  const text = read(document)
 
   it('has no links to missing files', () => {
     const broken = links(text)
@@ -71,6 +79,14 @@ describe.each(documents)('The document %s', (document) => {
       return !anchors(file === '' ? text : read(join(dirname(document), file))).includes(anchor)
     })
     expect(broken).toEqual([])
+  })
+})
+
+describe.each(documents)('The document %s', (document) => {
+  const text = read(document)
+
+  it('has no broken bold markup', () => {
+    expect(brokenBold(text)).toEqual([])
   })
 
   it('names files and folders that exist', () => {
