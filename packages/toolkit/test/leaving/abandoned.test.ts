@@ -36,10 +36,20 @@ async function serve() {
     await world.during(ended.then(note))
     return seconds
   }
-  return { world, clock, warnings, request, stop }
+  return { world, cluster, shutdown, clock, warnings, request, stop }
 }
 
 describe('during a shutdown, an HTTP handler whose client has disconnected', () => {
+  it('still gets a lock after the handover of a default shutdown', async () => {
+    const { world, cluster, shutdown, request } = await serve()
+    const { cancel, response } = request()
+    cancel()
+    shutdown.signalled(false, true)
+    world.after(7_000, () => void cluster.lock('order', () => void response.end()))
+    await world.during(shutdown.run('unhandled'))
+    expect(cluster.stats().locks.acquired).toBe(1)
+  })
+
   it.each([
     [2_000, [5, 18]],
     [10_000, [5, 10]],
