@@ -24,7 +24,7 @@ let allCallbacksMs = 0
  * Runs a member's handlers and `message` listeners in the order in which their calls arrived, and
  * in time slices. Between two slices, replies leave, probes are answered and cancellations are read.
  *
- * A slice may last as long as the application's other work took during the previous pause, so that
+ * A slice may last as long as the application's other work took in the previous turn, so that
  * the callbacks keep up in a busy process.
  */
 export class CallbackQueue {
@@ -35,6 +35,8 @@ export class CallbackQueue {
   private countedAt = 0
   private isRunning = false
   private isPaused = false
+  /** How many more short turns `watchTurns` waits for, or 0 if it is not running. */
+  private turnsLeft = 0
 
   constructor(clock: Pick<Clock, 'now'>) {
     this.clock = clock
@@ -108,21 +110,26 @@ export class CallbackQueue {
     this.countedAt += spentMs
     allCallbacksMs += spentMs
     this.leftMs -= spentMs
-    if (this.leftMs <= 0 && !this.isPaused) void this.pause()
+    if (this.leftMs > 0 || this.isPaused) return
+    const isWatching = this.turnsLeft > 0
+    this.isPaused = true
+    this.turnsLeft = PAUSE_TURNS
+    if (!isWatching) void this.watchTurns()
   }
 
-  private async pause(): Promise<void> {
-    this.isPaused = true
-    // The callbacks of other members are left out, or two members would lengthen each other's slices.
-    const before = this.clock.now() - allCallbacksMs
-    let otherWorkMs = 0
-    for (let turn = 0; turn < PAUSE_TURNS && otherWorkMs < SLICE_MS; turn++) {
+  /** Begins a new slice after each long turn, and a last one after a row of short turns. */
+  private async watchTurns(): Promise<void> {
+    while (this.turnsLeft > 0) {
+      // Other members' callbacks are left out, or two members would lengthen each other's slices.
+      const before = this.clock.now() - allCallbacksMs
       // The turn is a real one, so that a test's fake timers cannot stop the queue.
       await new Promise<void>((resolve) => systemClock.defer(resolve))
-      otherWorkMs = this.clock.now() - allCallbacksMs - before
+      const otherWorkMs = this.clock.now() - allCallbacksMs - before
+      if (otherWorkMs >= SLICE_MS) this.turnsLeft = PAUSE_TURNS
+      else if (--this.turnsLeft > 0) continue
+      this.leftMs = Math.min(Math.max(otherWorkMs, SLICE_MS), LONGEST_SLICE_MS)
+      this.isPaused = false
+      this.start()
     }
-    this.leftMs = Math.min(Math.max(otherWorkMs, SLICE_MS), LONGEST_SLICE_MS)
-    this.isPaused = false
-    this.start()
   }
 }
