@@ -27,6 +27,8 @@ import {
 export interface Logger {
   info(text: string): void
   warn(text: string): void
+  /** Gets the stack of each handler or object method that fails in this process. Default: none. */
+  debug?(text: string): void
 }
 
 export interface JoinClusterOptions {
@@ -263,6 +265,9 @@ function escaping(logger: Logger): Logger {
   return {
     info: (text) => detached(() => logger.info(printableWithStack(text))),
     warn: (text) => detached(() => logger.warn(printableWithStack(text))),
+    ...(logger.debug && {
+      debug: (text: string) => detached(() => logger.debug?.(printableWithStack(text))),
+    }),
   }
 }
 

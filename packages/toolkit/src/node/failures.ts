@@ -45,6 +45,15 @@ export class Failures {
     else this.listeners.emit(error, { source: kind, name, message })
   }
 
+  /** Logs the error of a handler. Its caller gets the error, so this is no warning. */
+  handlerFailed(name: string, from: string, error: unknown): void {
+    try {
+      this.logger.debug?.(`"${name}" failed in a call from ${from}: ${detailOf(error)}`)
+    } catch {
+      // The caller needs its response, even if the logger throws or the error has no text.
+    }
+  }
+
   private log(message: string, error: unknown): void {
     try {
       this.logger.warn(`${message}: ${detailOf(error)}`)

@@ -165,6 +165,7 @@ export class ClusterNode {
       memory: this.memory,
       slices: this.slices,
       keepAlive: this.keepAlive,
+      failures: this.failures,
       self: () => this.self.name,
       links: () => this.links,
       sendChanges: () => this.pubsub.sendChanges(),

@@ -236,8 +236,13 @@ export class CallQueue implements Job {
         (resolve) => void this.settle(task, result, { call, caller, bytes, resolve }),
       )
     } catch (error) {
-      return this.confirmed(this.finish(task, bytes, threw(error)))
+      return this.confirmed(this.finish(task, bytes, this.failed(task, caller, error)))
     }
+  }
+
+  private failed(task: Task, { from }: Caller, error: unknown): OutgoingResponse {
+    this.node.failures.handlerFailed(`${this.callee.name}.${task.name}`, from, error)
+    return threw(error)
   }
 
   private async settle(task: Task, result: unknown, unanswered: UnansweredCall): Promise<void> {
@@ -247,7 +252,7 @@ export class CallQueue implements Job {
     try {
       answer = returned(await result)
     } catch (error) {
-      answer = threw(error)
+      answer = this.failed(task, unanswered.caller, error)
     }
     if (!this.pending.delete(task)) return
     this.finish(task, unanswered.bytes, answer)

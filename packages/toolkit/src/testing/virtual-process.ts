@@ -68,7 +68,6 @@ export class VirtualProcess {
     // Pass an empty environment, so that the test runner's variables do not affect the virtual
     // process.
     const settings = clusterSettings({ ...given, insecure: true }, {})
-    const info = (text: string): void => settings.logger.info(text)
     const warn = (text: string): void => {
       this.warnings.push(text)
       settings.logger.warn(text)
@@ -93,7 +92,10 @@ export class VirtualProcess {
       engine instanceof VirtualCoordinator
         ? { name: engine.name, connect: (context) => engine.connect(context, runtime) }
         : engine
-    const start = startOnRuntime({ ...settings, coordinator, logger: { info, warn } }, runtime)
+    const start = startOnRuntime(
+      { ...settings, coordinator, logger: { ...settings.logger, warn } },
+      runtime,
+    )
     this.cluster = start.cluster
     this.node = start.node
     this.started = start.started

@@ -70,3 +70,31 @@ describe.each(Object.entries(cases))(
     })
   },
 )
+
+it('a failed handler or method leaves its stack in the debug log, even one that throws', {
+  tags: 'slow',
+}, async () => {
+  const lines = []
+  const debug = (text) => {
+    lines.push(text)
+    throw new Error('The log is full.')
+  }
+  const { all } = await deploy(1, { name: 'one', logger: { info() {}, warn() {}, debug } })
+  const [{ cluster }] = all
+  const methods = {
+    throws() {
+      throw refuseGuest()
+    },
+    rejects: () => Promise.reject(refuseGuest()),
+  }
+  const room = cluster.objects('room', { open: () => methods }).get('a')
+  for (const [name, method] of Object.entries(methods)) {
+    cluster.handle(name, method)
+    await expect(cluster.ask('one', name, 0)).rejects.toThrow('It is full.')
+    await expect(room[name]()).rejects.toThrow('It is full.')
+  }
+  const names = lines.map(
+    (line) => /^"(.*)" failed in a call from one: .*refuseGuest/s.exec(line)?.[1],
+  )
+  expect(names).toEqual(['throws', 'room.throws', 'rejects', 'room.rejects'])
+})

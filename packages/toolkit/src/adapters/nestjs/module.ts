@@ -139,5 +139,9 @@ Module({})(HearsayModule)
 function nestLogger(): NonNullable<JoinClusterOptions['logger']> {
   const logger = new Logger('Hearsay')
   const plain = (text: string): string => text.replace(/^hearsay: /, '')
-  return { info: (text) => logger.log(plain(text)), warn: (text) => logger.warn(plain(text)) }
+  return {
+    info: (text) => logger.log(plain(text)),
+    warn: (text) => logger.warn(plain(text)),
+    debug: (text) => logger.debug(text),
+  }
 }

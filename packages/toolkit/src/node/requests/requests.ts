@@ -13,6 +13,7 @@ import { decodeOne } from '../../codec/values.ts'
 import type { Check } from '../../common/shapes.ts'
 import { Condition } from '../../common/timing.ts'
 import type { Clock } from '../../runtime/runtime.ts'
+import type { Failures } from '../failures.ts'
 import type { KeepAlive } from '../lifecycle/keep-alive.ts'
 import { tooManyCalls, type Wait, WaitBudget, type WaitParts } from '../load/wait-budget.ts'
 import { type AskOptions, Call, type Route } from './call.ts'
@@ -37,6 +38,7 @@ export type Responder<Request = Content> = (
 
 export interface RequestHost extends WaitParts {
   readonly keepAlive: Pick<KeepAlive, 'began' | 'finished'>
+  readonly failures?: Pick<Failures, 'handlerFailed'>
   self(): string
   /** Undefined until the links are open. */
   links():
@@ -121,15 +123,21 @@ export class Requests {
     handler: Handler<NoInfer<Data>, Result>,
     options?: HandlerOptions,
   ): () => boolean {
+    const failed = ({ from }: Caller, error: unknown): OutgoingResponse => {
+      this.host.failures?.handlerFailed(name, from, error)
+      return threw(error)
+    }
     const responder: Responder = (request, context) => {
       try {
         const data = decodeOne(request)
         if (!accepts(data)) return this.refuse()
         const result = handler(data, context)
         if (!isThenable(result)) return returned(result)
-        return Promise.resolve(result).then(returned).catch(threw)
+        return Promise.resolve(result)
+          .then(returned)
+          .catch((error: unknown) => failed(context, error))
       } catch (error) {
-        return threw(error)
+        return failed(context, error)
       }
     }
     return this.register(name, responder, options)
