@@ -2,6 +2,7 @@
 
 export { Calls } from './arguments/calls.ts'
 export { withInherited } from './arguments/copy.ts'
+export { notAMember } from './arguments/member.ts'
 export { shown, shownData, withoutSecrets } from './arguments/secrets.ts'
 export { backoff } from './backoff.ts'
 export { type CancelTimer, type Clock, realTimers, systemClock, within } from './clock.ts'

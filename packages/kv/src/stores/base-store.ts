@@ -1,4 +1,5 @@
 import type { Memberlist } from '@hearsay/memberlist'
+import { notAMember } from '@hearsay/memberlist/internal'
 import { checkPrefix, checkRange, valueBytes } from '../checks.ts'
 import type { Saver } from '../driver/saver.ts'
 import { KvError } from '../errors.ts'
@@ -81,6 +82,8 @@ export abstract class BaseStore implements AsyncDisposable {
 
   async attach(list: Memberlist, links?: StoreLinks): Promise<void> {
     this.checkOpen()
+    const mistake = notAMember('store.attach', list)
+    if (mistake !== undefined) throw new KvError('ERR_KV_OPTION', mistake)
     if (this.attaching !== undefined) {
       throw new KvError('ERR_KV_OPTION', 'The store is attached to a memberlist already.')
     }

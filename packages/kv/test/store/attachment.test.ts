@@ -24,6 +24,12 @@ async function peers(store: KeyValueStore, list: Memberlist, count: number): Pro
   while (store.stats().peers < count) await new Promise((resolve) => list.once('event', resolve))
 }
 
+test('Attaching a promise names the missing await, and leaves the store free to attach', async () => {
+  const { list, store } = await member('a')
+  await expect(store.attach(Promise.resolve(list))).rejects.toThrow('Put `await` before')
+  await expect(store.attach(list)).resolves.toBeUndefined()
+})
+
 test('Stores on real sockets replicate writes without emitting message events to the application', {
   tags: 'slow',
 }, async () => {

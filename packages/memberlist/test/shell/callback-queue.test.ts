@@ -46,6 +46,18 @@ describe('the queue of callbacks', () => {
     expect(await turns(1 + 2 * count, otherMs)).toEqual([1, count, count])
   })
 
+  it('delays no call while the calls take less time than the other work', async () => {
+    const { time, queue, work } = setUp()
+    queue.runIfIdle(work(10))
+    const started = []
+    while (started.length < 6) {
+      time.ms += 200
+      await turn()
+      started.push(queue.runIfIdle(work(150)))
+    }
+    expect(started).toEqual(Array(6).fill(true))
+  })
+
   it("earns no time from another member's callbacks", async () => {
     const { time, queue, work, slices } = setUp()
     for (const each of [queue, new CallbackQueue(time)]) {
@@ -205,6 +217,23 @@ describe('a member with slow callbacks', () => {
       times(12, () => a.list.sendReliable(way === 'link' ? 'b' : b.list.bound, 'x')),
     )
     expect(ran).toHaveLength(12)
+  })
+
+  it('describes the sender of each waiting message as it was on arrival', async () => {
+    const { b, hold } = await pair()
+    const senders = []
+    b.list.on('message', ({ from }) =>
+      senders.push(`${from.name}:${Buffer.from(from.meta).toString()}`),
+    )
+    const release = hold()
+    const take = (from) =>
+      b.list.internal.messages.take({ ...content, handler: 'hearsay:message', from }, null)
+    take('a')
+    take('b')
+    await b.list.updateMeta('new', patient)
+    take('b')
+    await release()
+    expect(senders).toEqual(['a:', 'b:', 'b:new'])
   })
 
   it('delivers the waiting messages before it has left', async () => {

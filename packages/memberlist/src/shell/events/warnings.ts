@@ -201,6 +201,15 @@ export class Warnings {
     if (ALWAYS_PRINTED.has(warning.code)) this.printOnce(warning.code, warning.text)
   }
 
+  /** Writes to the logger's debug level. Without a logger, nothing is printed. */
+  debug(data: object, text: string): void {
+    try {
+      detached(() => this.logger?.debug(data, text))
+    } catch {
+      // The logger threw, or has no such level.
+    }
+  }
+
   /** Logs a warning, and returns whether a logger received it. pino expects the error in `err`. */
   private log({ type: _, text, ...data }: MemberlistWarning, err?: unknown): boolean {
     try {

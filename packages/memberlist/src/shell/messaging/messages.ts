@@ -6,6 +6,7 @@ import type { IncomingRequest, RequestResult } from '../../links/requests/types.
 import type { LinkNode, LinkWarning } from '../../links/sockets/link-node.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
+import type { Member } from '../member.ts'
 import type { MemberlistNode } from '../node.ts'
 
 /** The name of the link request that carries a user message. The response confirms its arrival. */
@@ -24,6 +25,7 @@ export class Messages {
   /** How many broadcasts the queue has dropped since the last warning. */
   private dropped = 0
   private warnAt = 0
+  private lastSender: { readonly member: Member | undefined; readonly version: number } | undefined
 
   constructor(node: MemberlistNode) {
     this.node = node
@@ -43,11 +45,15 @@ export class Messages {
     this.node.warnings.warn(code, text, host, port)
   }
 
+  handlerFailed(handler: string, from: string, error: unknown): void {
+    this.node.warnings.debug({ handler, from, err: error }, `The handler for "${handler}" failed.`)
+  }
+
   /** Handles a link request if it carries a user message, and returns whether it did. */
   take(request: IncomingRequest, links = this.links): boolean {
     // A member that was shut down emits no events, so it must not confirm the message.
     if (request.handler !== MESSAGE || this.node.isClosed) return false
-    const from = this.node.snapshots.byName(request.from)
+    const from = this.sender(request.from)
     const { host, port } = from ?? { host: '', port: 0 }
     const bytes = new Uint8Array(request.data)
     const event = { type: 'message', bytes, via: 'stream', from, host, port } as const
@@ -94,6 +100,16 @@ export class Messages {
     } finally {
       messages.end(generation)
     }
+  }
+
+  /** The messages of a burst share one snapshot of their sender, since making one is costly. */
+  private sender(name: string): Member | undefined {
+    const { engine, snapshots, unfinished } = this.node
+    const { version } = engine
+    const last = unfinished.callbacks.isFree ? undefined : this.lastSender
+    if (last?.version === version && last.member?.name === name) return last.member
+    this.lastSender = { member: snapshots.byName(name), version }
+    return this.lastSender.member
   }
 
   /**

@@ -46,6 +46,12 @@ export function answerWith(
   }
 }
 
+/** Leaves the error in the debug log, because the caller does not get its stack. */
+export function logFailure(list: Memberlist, handler: string, from: string, error: unknown): void {
+  // An application's fake of a member may lack this call.
+  list.internal.messages.handlerFailed?.(handler, from, error)
+}
+
 /** Runs a handler. Its failure also causes a warning, because `ask` hides the reason. */
 function answerTo(
   request: IncomingRequest,
@@ -64,6 +70,7 @@ function answerTo(
       : threw('The handler did not return { form, data }.')
   } catch (error) {
     warn(error)
+    logFailure(list, request.handler, request.from, error)
     return threw(error)
   }
 }

@@ -33,6 +33,9 @@ export type Serve = (
   respond: (response: OutgoingResponse) => void,
 ) => void
 
+/** Reports a handler's error in its own process. It never throws. */
+type Failed = (from: string, error: unknown) => void
+
 /** Whether the name is that of one of hearsay's own handlers. */
 export function isReserved(name: unknown): boolean {
   return String(name).startsWith('hearsay:')
@@ -93,7 +96,7 @@ export function queued(
  * its start until it returns, even if its caller has given up. Each handler has its own limits, so
  * that one which hangs does not shut out the others.
  */
-export function serveWith(handler: LinkHandler, unfinished: UnfinishedWork): Serve {
+export function serveWith(handler: LinkHandler, unfinished: UnfinishedWork, failed: Failed): Serve {
   const running = { calls: 0, bytes: 0 }
   return queued(({ from }, { data }, respond, controller) => {
     const { length } = data
@@ -111,7 +114,7 @@ export function serveWith(handler: LinkHandler, unfinished: UnfinishedWork): Ser
         return controller.signal
       },
     }
-    void run(handler, data, context).then((response) => {
+    void run(handler, data, context, failed).then((response) => {
       running.calls--
       running.bytes -= length
       respond(response)
@@ -123,6 +126,7 @@ async function run(
   handler: LinkHandler,
   bytes: Buffer,
   context: LinkRequestContext,
+  failed: Failed,
 ): Promise<OutgoingResponse> {
   try {
     const result = detached(() => handler(bytes, context))
@@ -131,6 +135,7 @@ async function run(
     const data = replyBytes(isReady ? result : await result)
     return { outcome: 'value', form: RAW, data }
   } catch (error) {
+    failed(context.from, error)
     return threw(error)
   }
 }

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { notAMember } from '../../arguments/member.ts'
 import { calls } from '../../calls.generated.ts'
 import { badSetting } from '../../config.ts'
 import { MemberlistError } from '../../errors.ts'
@@ -13,7 +14,7 @@ import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
 import { checkTimeout } from '../timeout.ts'
-import { answerWith, isSendable, type LinkAnswer, type LinkContent } from './answers.ts'
+import { answerWith, isSendable, type LinkAnswer, type LinkContent, logFailure } from './answers.ts'
 import { isReserved, type LinkHandler, payloadOf, RAW, type Serve, serveWith } from './handlers.ts'
 import { requestError } from './request-errors.ts'
 import { SharedLinks } from './shared-links.ts'
@@ -69,9 +70,12 @@ export class MemberLinks implements AsyncDisposable {
    * Opens the link port, and advertises it to the other members. A member has one set of links,
    * which every call of `open` and the store share. They close with their last user, or with the
    * member.
-   * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED
+   * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED,
+   * ERR_CONFIG
    */
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
+    const mistake = notAMember('MemberLinks.open', list)
+    if (mistake !== undefined) throw new MemberlistError('ERR_CONFIG', mistake)
     // Reject a non-numeric port ourselves, because Node's error would print the value, which may be
     // a misplaced secret. A string of digits is allowed, since Node accepts it.
     if (Number.isNaN(Number((port as unknown) ?? 0))) throw badSetting('port', port, 'a number')
@@ -111,7 +115,9 @@ export class MemberLinks implements AsyncDisposable {
     checkHandlerName(name)
     if (typeof handler !== 'function') throw badSetting('handler', handler, 'a function')
     if (!this.isOpen) throw closedError()
-    const serve = serveWith(handler, this.shared.unfinished)
+    const serve = serveWith(handler, this.shared.unfinished, (from, error) =>
+      logFailure(this.list, name, from, error),
+    )
     this.handlers.set(name, serve)
     return () => {
       if (this.handlers.get(name) === serve) this.handlers.delete(name)
