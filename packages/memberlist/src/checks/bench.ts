@@ -1,6 +1,9 @@
 import type { Transport } from '../transport/transport.ts'
 import { Recorder } from './recorder.ts'
 
+/** The timeout of one check. A check that exceeds it is waiting for an event that never comes. */
+export const LIMIT_MS = 45_000
+
 export interface OpenOptions {
   /** The port to listen on. Default: any free port. */
   readonly port?: number

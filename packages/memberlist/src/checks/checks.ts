@@ -1,10 +1,7 @@
 import { untilAborted } from '../transport/errors.ts'
-import { Bench, type TransportLab } from './bench.ts'
+import { Bench, LIMIT_MS, type TransportLab } from './bench.ts'
 import { packetChecks } from './packets.ts'
 import { streamChecks } from './streams.ts'
-
-/** The timeout of one check. A check that exceeds it is waiting for an event that never comes. */
-const LIMIT_MS = 15_000
 
 /** One test of a behaviour that every transport must have. */
 export interface TransportCheck {

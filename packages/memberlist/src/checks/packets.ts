@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { isIPv6Host } from '../transport/address.ts'
 import { type Checks, each, type Node } from './bench.ts'
 import { assertHas, bytes, codeOf, eventually, Recorder, text } from './recorder.ts'
@@ -153,20 +154,25 @@ export const packetChecks: Checks = {
 
   'packets cost no timer': async (bench) => {
     const { setTimeout } = globalThis
+    // Other code in the process may set timers while this check waits, and those must not count.
+    const inCheck = new AsyncLocalStorage<boolean>()
     let timers = 0
     globalThis.setTimeout = new Proxy(setTimeout, {
       apply: (target, self, given) => {
-        timers++
+        if (inCheck.getStore() === true) timers++
         return Reflect.apply(target, self, given) as unknown
       },
     })
     try {
-      const [alice, bob] = [await bench.node(), await bench.node()]
-      send(alice, bob, bytes('x'))
-      await bob.recorder.received(1)
-      await bob.transport.drain()
+      await inCheck.run(true, async () => {
+        const [alice, bob] = [await bench.node(), await bench.node()]
+        send(alice, bob, bytes('x'))
+        await bob.recorder.received(1)
+        await bob.transport.drain()
+      })
       assert.equal(timers, 0)
     } finally {
+      inCheck.disable()
       globalThis.setTimeout = setTimeout
     }
   },

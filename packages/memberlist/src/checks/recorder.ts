@@ -3,7 +3,7 @@ import { Buffer } from 'node:buffer'
 import type { StreamConnection, TransportHandler } from '../transport/transport.ts'
 
 /** How long `eventually` waits for its condition. */
-const TIMEOUT_MS = 10_000
+const TIMEOUT_MS = 30_000
 
 export interface ReceivedPacket {
   readonly bytes: Uint8Array

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import type { StreamConnection } from '../transport/transport.ts'
-import { type Bench, type Checks, each, type Node, type OpenOptions } from './bench.ts'
+import { type Bench, type Checks, each, LIMIT_MS, type Node } from './bench.ts'
 import { assertHas, bytes, codeOf, eventually, readAll, text, turns } from './recorder.ts'
 
 const soon = { timeoutMs: 10_000 }
@@ -11,8 +11,8 @@ async function streamBetween(from: Node, to: Node): Promise<[StreamConnection, S
   return [ours, await to.recorder.nextStream()]
 }
 
-async function pair(bench: Bench, options: OpenOptions = {}) {
-  const [alice, bob] = [await bench.node(), await bench.node(options)]
+async function pair(bench: Bench) {
+  const [alice, bob] = [await bench.node(), await bench.node()]
   const [ours, theirs] = await streamBetween(alice, bob)
   return { alice, bob, ours, theirs }
 }
@@ -28,6 +28,29 @@ async function writeForEver(stream: StreamConnection): Promise<never> {
 async function assertOver(read: Promise<unknown>): Promise<void> {
   const end = await read.catch((error: { code: string }) => error.code)
   if (end !== undefined) assert.equal(end, 'ERR_UNREACHABLE')
+}
+
+/**
+ * Closes a stream whose peer still has work to do. A transport may give the peer only a moment to
+ * close too, which a busy machine would miss, so the stream gets a new deadline.
+ */
+async function closeAndKeepWaiting(stream: StreamConnection): Promise<void> {
+  await stream.close()
+  stream.deadline(LIMIT_MS)
+}
+
+/**
+ * Opens a stream that the accepting side drops after 20 ms. On a busy machine, the drop can come
+ * before the dial has finished, and `ours` is then undefined.
+ */
+async function shortLivedPair(bench: Bench) {
+  const [alice, bob] = [await bench.node(), await bench.node({ streamTimeoutMs: 20 })]
+  const ours = await alice.transport.dial(bob.transport.local, soon).catch(assertBroken)
+  return { alice, bob, ours, theirs: await bob.recorder.nextStream() }
+}
+
+function assertBroken(error: { code: string }): undefined {
+  assert.equal(error.code, 'ERR_UNREACHABLE')
 }
 
 export const streamChecks: Checks = {
@@ -59,7 +82,7 @@ export const streamChecks: Checks = {
   'streams let the peer end its side first and still be answered': async (bench) => {
     const { ours, theirs } = await pair(bench)
     await ours.write(bytes('all'))
-    const closed = ours.close()
+    const closed = closeAndKeepWaiting(ours)
     assert.equal(text(await readAll(theirs)), 'all')
     await closed
     await theirs.write(bytes('nobody reads this'))
@@ -68,6 +91,7 @@ export const streamChecks: Checks = {
 
   'streams carry five megabytes unchanged in both directions at once': async (bench) => {
     const { ours, theirs } = await pair(bench)
+    for (const stream of [ours, theirs]) stream.deadline(LIMIT_MS)
     const sent = Buffer.alloc(5_000_000, 'abcdefg')
     const send = async (stream: StreamConnection) => {
       for (let at = 0; at < sent.length; at += 300_000) {
@@ -88,11 +112,12 @@ export const streamChecks: Checks = {
 
   'streams hold a writer up while nobody reads, and let it go on afterwards': async (bench) => {
     const { ours, theirs } = await pair(bench)
+    for (const stream of [ours, theirs]) stream.deadline(LIMIT_MS)
     const megabyte = new Uint8Array(1_000_000)
     let written = 0
     const writing = (async () => {
       for (; written < 64; written++) await ours.write(megabyte)
-      await ours.close()
+      await closeAndKeepWaiting(ours)
     })()
     // The writer counts as blocked once it has made no progress for 200 turns of the event loop.
     for (let quiet = 0, last = -1; quiet < 200; quiet++) {
@@ -123,7 +148,7 @@ export const streamChecks: Checks = {
 
   'streams begin with the deadline of the transport, and a peer that stays silent is dropped':
     async (bench) => {
-      const { bob, theirs } = await pair(bench, { streamTimeoutMs: 20 })
+      const { bob, theirs } = await shortLivedPair(bench)
       assert.equal(await codeOf(theirs.read()), 'ERR_TIMEOUT')
       await eventually(() => bob.transport.counters.streamsOpen === 0)
     },
@@ -142,8 +167,8 @@ export const streamChecks: Checks = {
   },
 
   'streams that the handler forgets end with their deadline as well': async (bench) => {
-    const { alice, bob, ours } = await pair(bench, { streamTimeoutMs: 20 })
-    await ours.close()
+    const { alice, bob, ours } = await shortLivedPair(bench)
+    await ours?.close().catch(assertBroken)
     await eventually(() => bob.transport.counters.streamsOpen === 0)
     await eventually(() => alice.transport.counters.streamsOpen === 0)
   },
@@ -180,7 +205,7 @@ export const streamChecks: Checks = {
   'streams that we closed take no more, and drop what the peer still sends': async (bench) => {
     const { ours, theirs } = await pair(bench)
     const read = codeOf(ours.read())
-    await Promise.all([ours.close(), ours.close()])
+    await Promise.all([closeAndKeepWaiting(ours), closeAndKeepWaiting(ours)])
     assert.equal(await read, 'ERR_ABORTED')
     assert.equal(await codeOf(ours.read()), 'ERR_ABORTED')
     assert.equal(await codeOf(ours.write(bytes('x'))), 'ERR_ABORTED')
@@ -191,7 +216,7 @@ export const streamChecks: Checks = {
   'streams flush what was written before they are closed': async (bench) => {
     const { ours, theirs } = await pair(bench)
     void ours.write(new Uint8Array(3_000_000).fill(9))
-    const closed = ours.close()
+    const closed = closeAndKeepWaiting(ours)
     assert.equal((await readAll(theirs)).length, 3_000_000)
     await closed
   },

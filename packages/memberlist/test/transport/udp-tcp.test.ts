@@ -196,8 +196,10 @@ describe('TCP streams', () => {
     try {
       await stream.close()
       await eventually(() => vi.getTimerCount() === 1)
+      vi.advanceTimersByTime(999)
+      expect(vi.getTimerCount()).toBe(1)
       expect(transport.counters.streamsOpen).toBe(1)
-      vi.advanceTimersByTime(1_000)
+      vi.advanceTimersByTime(1)
       await eventually(() => transport.counters.streamsOpen === 0)
     } finally {
       vi.useRealTimers()
