@@ -7,6 +7,9 @@ import { openNativeStore } from '@hearsay/kv'
 import { Keyring, Memberlist, MemberlistError, MemoryNetwork } from '@hearsay/memberlist'
 import { Serf } from '@hearsay/serf'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { ignoreStalls } from '../support/stalls.ts'
+
+ignoreStalls()
 
 /** The codes of the printed warnings. */
 let printed: string[]

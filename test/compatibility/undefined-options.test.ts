@@ -7,6 +7,9 @@ import { scenarioFrom } from '@hearsay/simulator'
 import { createTestNetwork } from 'hearsay/testing'
 import { expect, it } from 'vitest'
 import { defaultKvSettings } from '../../packages/kv/src/settings.ts'
+import { ignoreStalls } from '../support/stalls.ts'
+
+ignoreStalls()
 
 const allUndefined = (names) => Object.fromEntries(names.map((name) => [name, undefined]))
 

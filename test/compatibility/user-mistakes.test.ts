@@ -11,6 +11,9 @@ import { clusterSettings } from '../../packages/toolkit/src/config/settings.ts'
 import { targetOf } from '../../packages/toolkit/src/coordinators/mongodb/url.ts'
 import { driverOptions as mysqlOptions } from '../../packages/toolkit/src/coordinators/mysql/url.ts'
 import { driverOptions as pgOptions } from '../../packages/toolkit/src/coordinators/postgres/url.ts'
+import { ignoreStalls } from '../support/stalls.ts'
+
+ignoreStalls()
 
 let printed: string[]
 let network: MemoryNetwork

@@ -1,6 +1,9 @@
 import { Keyring } from '@hearsay/memberlist'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { ignoreStalls } from '../../../test/support/stalls.ts'
 import { Serf } from '../src/index.ts'
+
+ignoreStalls()
 
 const key = (byte) => new Uint8Array(32).fill(byte)
 const patient = { timeoutMs: 15_000 }

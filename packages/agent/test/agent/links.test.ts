@@ -1,7 +1,10 @@
 import { Keyring, local, Memberlist } from '@hearsay/memberlist'
 import { anything, connectCluster } from 'hearsay/internal'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { peersOf } from '../../src/daemon/network/links.ts'
+
+ignoreStalls()
 
 /** On a loaded machine, no join may time out, and no probe may fail. */
 const longTimeouts = { tcpTimeoutMs: 60_000, probeIntervalMs: 600_000 }

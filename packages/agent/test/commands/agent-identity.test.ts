@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { AgentIdentity } from '../../src/cli/client/agent-identity.ts'
 import { ApiClient } from '../../src/cli/client/api-client.ts'
 import { clusterVariablesOf } from '../../src/cli/client/cluster-variables.ts'
@@ -7,6 +8,8 @@ import { resolveFlags } from '../../src/configuration/resolve.ts'
 import { reportValues, withKeysInEffect } from '../../src/contract/configuration-report.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { listening } from './listening.ts'
+
+ignoreStalls()
 
 const [first, rotated, foreign] = [1, 2, 3].map((byte) => Buffer.alloc(32, byte))
 const production = {

@@ -1,10 +1,13 @@
 import { createServer, type RequestListener } from 'node:http'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
+
+ignoreStalls()
 
 /** A server that is no agent. */
 async function strangerAt(listener?: RequestListener): Promise<{ at: string }> {

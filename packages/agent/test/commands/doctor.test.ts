@@ -3,6 +3,7 @@ import { createServer } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { StartingApp } from '../../src/daemon/http/starting-app.ts'
 import type { FakeCluster } from '../fakes/fake-cluster.ts'
@@ -10,6 +11,8 @@ import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
+
+ignoreStalls()
 
 /** Nothing listens there any more. */
 async function closedPort(): Promise<number> {

@@ -4,12 +4,15 @@ import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { openGoExampleStore, openNativeStore } from '@hearsay/kv'
 import { expect, onTestFinished, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { entryLines, headerLine, lastLine, partOf } from '../../src/contract/export-format.ts'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
+
+ignoreStalls()
 
 async function agentWith(keys: string[] = [], open = openNativeStore) {
   const store = await open()

@@ -2,10 +2,13 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openGoExampleStore, openNativeStore, openStorage } from '@hearsay/kv'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { listening } from './listening.ts'
+
+ignoreStalls()
 
 async function start({ directory, open = openNativeStore, prepare = () => {} } = {}) {
   const store = await open()

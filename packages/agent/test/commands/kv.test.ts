@@ -3,9 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { KvError } from '@hearsay/kv'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { sentText } from '../../src/cli/commands/kv-write.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
+
+ignoreStalls()
 
 function fileOf(bytes: string | Uint8Array): string {
   const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))

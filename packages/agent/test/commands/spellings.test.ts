@@ -1,7 +1,10 @@
 // The spellings are those in the help of `consul` and `etcdctl`.
 import { expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
+
+ignoreStalls()
 
 async function withKeys() {
   const agent = await listening()

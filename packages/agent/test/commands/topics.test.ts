@@ -1,6 +1,9 @@
 import { HearsayError } from 'hearsay'
 import { describe, expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { listening } from './listening.ts'
+
+ignoreStalls()
 
 describe('hearsay pub', () => {
   test('publishes a JSON message, and accepts plain text without JSON quotes', async () => {

@@ -1,6 +1,9 @@
 import { createTestNetwork } from 'hearsay/testing'
 import { expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { listening } from './listening.ts'
+
+ignoreStalls()
 
 const cellsOf = (stdout: string) =>
   stdout

@@ -1,5 +1,6 @@
 import { channels, type Member } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Diagnosis } from '../../src/daemon/diagnosis/diagnosis.ts'
 import { FailureTracker } from '../../src/daemon/diagnosis/failure-tracker.ts'
 import type { Report } from '../../src/daemon/diagnosis/report.ts'
@@ -7,6 +8,8 @@ import { memberJson } from '../../src/daemon/events/member-json.ts'
 import type { Peers } from '../../src/daemon/network/links.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
+
+ignoreStalls()
 
 const links = { port: 8_946, lowest: 1, highest: 1, isStuck: false }
 const agentAt = (name: string, more: Partial<Member> = {}) =>

@@ -5,9 +5,12 @@ import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { HttpExchange } from '../../src/daemon/http/server/exchange.ts'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { apiOf } from '../fakes/api.ts'
+
+ignoreStalls()
 
 const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`
 const put = (path: string, body: string, length = body.length) =>
@@ -141,7 +144,9 @@ describe('Pipelined requests take effect in order', () => {
     const socket = await connectTo(api.answer)
     const request = `${call} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n`
     socket.write(request + request + writes(['b']))
-    await vi.waitUntil(() => api.store.get('k'), { interval: 1, timeout: 4_000 })
+    const sentAt = performance.now()
+    await expect.poll(() => api.store.get('k'), { interval: 1 }).toBeTruthy()
+    expect(performance.now() - sentAt).toBeLessThan(4_000)
     expect(slow).toHaveBeenCalledTimes(2)
   })
 
@@ -158,7 +163,7 @@ describe('Pipelined requests take effect in order', () => {
     }
     const values = numbers(1_000).map((value) => value.padEnd(500))
     const answers = send(counting, get('/v1/kv/k') + writes(values))
-    await vi.waitUntil(() => read > 0, { interval: 1, timeout: 5_000 })
+    await expect.poll(() => read, { interval: 1 }).toBeGreaterThan(0)
     for (let turn = 0; turn < 50; turn++) await nextTurn()
     expect(read).toBeLessThan(300)
     store.counters = { peers: 1 }

@@ -1,8 +1,11 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { apiOf } from '../fakes/api.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { dataOf, idOf, open } from './frames.ts'
+
+ignoreStalls()
 
 type Api = ReturnType<typeof apiOf>
 

@@ -1,8 +1,11 @@
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { FirstCopy } from '../../src/daemon/lifecycle/first-copy.ts'
 import { apiOf } from '../fakes/api.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
+
+ignoreStalls()
 
 describe("During its initial copy of the cluster's keys, an agent", () => {
   beforeEach(() => void vi.useFakeTimers())
@@ -95,7 +98,7 @@ describe('A starting agent', () => {
     async (method, path, init, _, status) => {
       const { call, firstCopy, store, wait } = starting()
       const asked = call(method, path, init)
-      await vi.waitUntil(() => wait.mock.calls.length === 1, { interval: 1, timeout: 5_000 })
+      await expect.poll(() => wait.mock.calls.length, { interval: 1 }).toBe(1)
       await store.put('a', Buffer.from('real'))
       store.counters = { peers: 1 }
       firstCopy.update()

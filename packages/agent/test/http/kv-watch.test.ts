@@ -1,10 +1,13 @@
 // @module-tag slow
 import { type Change, KvError } from '@hearsay/kv'
 import { describe, expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { kvChangeSchema } from '../../src/contract/kv-schemas.ts'
 import { httpLimits } from '../../src/contract/limits.ts'
 import { apiOf } from '../fakes/api.ts'
 import { dataOf, idOf, open } from './frames.ts'
+
+ignoreStalls()
 
 type Api = ReturnType<typeof apiOf>
 

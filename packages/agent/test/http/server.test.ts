@@ -84,6 +84,9 @@ describe('A slow client', () => {
       stuckAnswerMs: 20,
     })
     open.push(server)
+    // On a busy machine, the request itself could miss the short timeouts. So they begin after it.
+    const { headersTimeout, requestTimeout } = server.server
+    Object.assign(server.server, { headersTimeout: 0, requestTimeout: 0 })
     const socket = connect(server.bound.port, '127.0.0.1', () =>
       socket.write('GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n'),
     )
@@ -92,6 +95,7 @@ describe('A slow client', () => {
       text += part
     })
     while (events.listeners === 0) await new Promise((resolve) => setImmediate(resolve))
+    Object.assign(server.server, { headersTimeout, requestTimeout })
     // The 408 on another connection proves that the timeout has passed.
     expect(await exchange(server.bound.port, get)).toContain('408')
     expect(await exchange(server.bound.port, get)).toContain('408')

@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { apiOf } from '../fakes/api.ts'
 import { dataOf, open } from './frames.ts'
+
+ignoreStalls()
 
 const ndjson = { 'content-type': 'application/x-ndjson' }
 const bytes = { 'content-type': 'application/octet-stream' }

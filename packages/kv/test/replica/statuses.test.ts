@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { ReplicaDriver } from '../../src/driver/replica-driver.ts'
 import { defaultKvSettings } from '../../src/settings.ts'
+
+ignoreStalls()
 
 /** A replica whose messages wait until the test delivers them. */
 async function start(name: string, other: string) {

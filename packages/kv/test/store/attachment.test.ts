@@ -1,7 +1,10 @@
 import { local, MemberLinks, Memberlist, type MemberlistEvent } from '@hearsay/memberlist'
 import { afterEach, expect, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import type { KeyValueStore } from '../../src/store.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
+
+ignoreStalls()
 
 const open: AsyncDisposable[] = []
 

@@ -1,8 +1,11 @@
 // @module-tag slow
 import { Buffer } from 'node:buffer'
 import { afterEach, describe, expect, it } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { LinkNode, linkPorts } from '../../src/links/sockets/link-node.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
+
+ignoreStalls()
 
 const HOST = '127.0.0.1'
 const OLD = new Uint8Array(32).fill(7)

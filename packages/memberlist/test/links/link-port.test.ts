@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer'
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { connect, Socket } from 'node:net'
 import * as tls from 'node:tls'
 import { fileURLToPath } from 'node:url'
@@ -9,6 +10,7 @@ import { promisify } from 'node:util'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { linkLimits } from '../../src/links/limits.ts'
 import { LinkPort } from '../../src/links/sockets/link-port.ts'
 import { linkSecret, writePreamble } from '../../src/links/sockets/preamble.ts'
@@ -17,6 +19,8 @@ import { SocketPipe } from '../../src/links/sockets/socket-pipe.ts'
 import { decodeTail, encodeTail } from '../../src/links/sockets/tail.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
 import type { PacketSecurity } from '../../src/wire/packet-security.ts'
+
+ignoreStalls()
 
 const HOST = '127.0.0.1'
 const one = new Uint8Array(16).fill(1)
@@ -236,12 +240,14 @@ describe("an exiting process's last encrypted frames, which are delivered outsid
 })
 
 it('an open link may stay idle for longer than the preamble timeout', async () => {
-  const limits = { preambleMs: 700 }
-  const [a, b] = [await side([one]), await side([one], { limits })]
+  const [a, b] = [await side([one]), await side([one])]
+  const connected = once(b.port.server, 'connection')
   const ours = await dial(a, b)
   const heard = frames(await b.accepted(), 1)
-  // Sockets keep their time by the real clock.
-  await new Promise((resolve) => setTimeout(resolve, 900))
+  // A socket's idle timer follows the real clock, so check that it is off.
+  const [socket] = await connected
+  expect(socket.timeout).toBe(0)
+  vi.advanceTimersByTime(linkLimits.preambleMs + 1)
   ours?.write(framed('still here'))
   expect(await heard).toEqual(['still here'])
 })

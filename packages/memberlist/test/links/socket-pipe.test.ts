@@ -1,8 +1,12 @@
 import { Buffer } from 'node:buffer'
+import { performance } from 'node:perf_hooks'
 import { PassThrough, Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { SocketPipe } from '../../src/links/sockets/socket-pipe.ts'
+
+ignoreStalls()
 
 /** A pipe whose socket has just read so many thousand numbered frames. */
 async function flooded(thousands: number) {

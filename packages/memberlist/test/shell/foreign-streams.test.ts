@@ -1,8 +1,11 @@
 import { createServer } from 'node:http'
 import { connect } from 'node:net'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Memberlist } from '../../src/index.ts'
 import { failure } from './errors.ts'
+
+ignoreStalls()
 
 const host = '127.0.0.1'
 

@@ -2,6 +2,7 @@
 
 import { afterEach, describe, expect, it } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import {
   Memberlist,
   type MemberlistEvent,
@@ -10,6 +11,8 @@ import {
 } from '../../src/index.ts'
 import { bytes, noise, text } from './bytes.ts'
 import { quick } from './quick.ts'
+
+ignoreStalls()
 
 const started: Memberlist[] = []
 

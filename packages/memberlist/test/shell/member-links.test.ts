@@ -1,5 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { local, MemberLinks, Memberlist, type MemberlistOptions } from '../../src/index.ts'
+
+ignoreStalls()
 
 const text = (data: Uint8Array | undefined) => data && new TextDecoder().decode(data)
 const bytes = (value: string) => ({ form: 1, data: new TextEncoder().encode(value) })

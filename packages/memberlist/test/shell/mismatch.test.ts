@@ -1,8 +1,11 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Memberlist } from '../../src/index.ts'
 import { wasTurnedAway } from '../../src/shell/join/join.ts'
+
+ignoreStalls()
 
 const [one, two] = [1, 2].map((byte) => ({ secretKey: new Uint8Array(16).fill(byte) }))
 

@@ -4,10 +4,13 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Memberlist } from '../../src/index.ts'
 import { openTcpTransport } from '../../src/transport.ts'
 import { encodeUserStream } from '../../src/wire/user.ts'
 import { encodeWatch, HELD, RELEASED } from '../../src/wire/watch.ts'
+
+ignoreStalls()
 
 const bind = { host: '127.0.0.1', port: 0 }
 const UNFINISHED = encodeUserStream(new Uint8Array(100), Buffer.from('sender')).subarray(0, -1)

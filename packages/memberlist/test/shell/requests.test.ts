@@ -1,6 +1,9 @@
 import { once } from 'node:events'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { local, MemberLinks, Memberlist } from '../../src/index.ts'
+
+ignoreStalls()
 
 const MIB = 1024 * 1024
 const never = () => new Promise(() => {})

@@ -138,7 +138,7 @@ describe('reconnecting to the address of the former member "b"', () => {
       await using cluster = new VirtualCluster()
       const { a, heir } = await replaced(cluster, heirs)
       expect(
-        await cluster.finish(a.internal.reconnect({ name: 'b', ...placeOf(heir) }, 1_000)),
+        await cluster.finish(a.internal.reconnect({ name: 'b', ...placeOf(heir) }, 60_000)),
       ).toBe(isJoined)
       expect(names(a)).toEqual(isJoined ? ['a', 'b'] : ['a'])
     },

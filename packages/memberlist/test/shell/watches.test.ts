@@ -1,8 +1,11 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Memberlist, type MemberlistOptions, UdpTcpTransport } from '../../src/index.ts'
 import { limits } from '../../src/limits.ts'
 import { encodeWatch, HELD, RELEASED } from '../../src/wire/watch.ts'
 import { bytes } from './bytes.ts'
+
+ignoreStalls()
 
 const host = '127.0.0.1'
 

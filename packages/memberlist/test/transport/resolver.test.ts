@@ -16,7 +16,9 @@ async function create(zone: Zone, lookup?: (name: string) => Promise<string[]>) 
   closing.push(server.close)
   const resolver = systemResolver({
     servers: [server.address],
-    timeoutMs: 1_000,
+    // This name server always answers, so no timer should decide a test.
+    timeoutMs: 60_000,
+    fallbackDelayMs: 60_000,
     tries: 1,
     search: ['other.test', 'ns.test'],
     ...(lookup === undefined ? {} : { lookup }),

@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Recorder } from '../../src/checks/recorder.ts'
 import { Memberlist } from '../../src/index.ts'
 import { Inbound } from '../../src/transport/tcp/inbound.ts'
@@ -9,6 +10,8 @@ import { dskitSettings, openTcpTransport, tcpLimits, transportChecks } from '../
 import { fuzzTarget } from '../wire/fuzz-target.ts'
 import { testAll } from './checks.ts'
 import { framings, framingTarget } from './framing-target.ts'
+
+ignoreStalls()
 
 const from = { host: '127.0.0.1', port: 7946 }
 

@@ -2,6 +2,7 @@ import 'reflect-metadata'
 import { Global, Module } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { hearsayEmitter } from '../../src/adapters/mqemitter.ts'
 import { HearsayModule, InjectCluster } from '../../src/adapters/nestjs.ts'
 import { createCoordinator } from '../../src/adapters/node-cron.ts'
@@ -10,6 +11,8 @@ import { nextTurn } from '../../src/common/timing.ts'
 import { joinCluster } from '../../src/index.ts'
 import { next, Servers } from './socket.io-servers.ts'
 import { virtualCluster } from './virtual.ts'
+
+ignoreStalls()
 
 const alone = { app: 'leaving', thread: false, logger: false, join: [] } as const
 const KEY = 'report:2026-01-01T03:00:00.000Z'

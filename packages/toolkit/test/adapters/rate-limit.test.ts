@@ -7,9 +7,12 @@ import fastify from 'fastify'
 import { RateLimiterRes } from 'rate-limiter-flexible'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { ExpressStore, FastifyStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { type Cluster, joinCluster } from '../../src/index.ts'
+
+ignoreStalls()
 
 let cluster: Cluster
 const ends: (() => unknown)[] = []

@@ -5,8 +5,11 @@ import type { AddressInfo } from 'node:net'
 import { Server } from 'socket.io'
 import { io as connect, type Socket } from 'socket.io-client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { createAdapter } from '../../src/adapters/socket.io.ts'
 import { type Cluster, joinCluster } from '../../src/index.ts'
+
+ignoreStalls()
 
 const here = { app: 'chat', thread: false, logger: false } as const
 

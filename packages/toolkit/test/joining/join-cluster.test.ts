@@ -1,7 +1,10 @@
 import { MemberLinks, Memberlist } from '@hearsay/memberlist'
 import { afterEach, describe, expect, it } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { joinCluster } from '../../src/index.ts'
 import { connectCluster } from '../../src/internal.ts'
+
+ignoreStalls()
 
 // Options for a member in the test's own process. It runs on this thread, and joins only the
 // addresses that it is given.

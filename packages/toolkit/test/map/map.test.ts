@@ -2,8 +2,11 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { type Cluster, joinCluster, type MapChange, type ReplicatedMap } from '../../src/index.ts'
 import { Machine, type Program } from '../support/processes.ts'
+
+ignoreStalls()
 
 const here = {
   app: 'test',
