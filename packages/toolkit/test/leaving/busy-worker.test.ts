@@ -90,6 +90,27 @@ describe.each(Object.keys(stores))('with the %s, a worker', (store) => {
   })
 })
 
+it('a worker that takes turns with another leaves the lock free at the vote, whenever it stops', {
+  tags: 'slow',
+}, async () => {
+  for (let offsetMs = 0; offsetMs < 48; offsetMs += 3) {
+    const { world, all } = await deploy(3, defaults, 1 + offsetMs)
+    const [, rival, worker] = all
+    let isOver = false
+    const loop = async ({ cluster, node }) => {
+      while (!isOver) await cluster.lock('job', () => sleep(node.clock, 20))
+    }
+    void loop(worker)
+    const rivalLoop = loop(rival)
+    await world.advance(150 + offsetMs)
+    await world.during(stopWith.noCode(worker))
+    isOver = true
+    const since = world.now
+    await world.during(rivalLoop)
+    expect(world.now - since).toBeLessThan(100)
+  }
+})
+
 it('workers that beforeLeave stops see no error, and end within two jobs', async () => {
   const { world, cluster, pause, stop } = await start()
   let isStopped = false
