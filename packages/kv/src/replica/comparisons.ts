@@ -237,7 +237,7 @@ export class Comparisons {
       current.expected.set(leaf, { sum, hadOld })
     }
     const originId = answer.evidence?.originId
-    const { unfinished = [], awaited } = answer
+    const { unfinished = [], awaited = [] } = answer
     if (answer.request >= WANTS_AWAITED) {
       const filledHere = allLeaves().filter((leaf) => state.entries.leafSum(leaf) !== 0).length
       const emptyThere = differing.size - current.leaves.length

@@ -281,11 +281,7 @@ export class CopySources {
   }
 
   private awaitedByDonor(): string[] {
-    if (!this.isWaiting) return []
-    const { peers, state } = this
-    return this.inherited.awaited(
-      (name) => name === state.self.name || peers.get(name) !== undefined,
-    )
+    return this.isWaiting ? this.inherited.awaited : []
   }
 
   /** Whether our own entries show that the source's keys have arrived, in whatever way. */

@@ -5,8 +5,8 @@ export interface CopyReport {
   readonly originId: string | undefined
   /** The members whose keys it has copied only in part. Releases up to 0.10 name none. */
   readonly unfinished: readonly string[]
-  /** The unfinished copies that keep the peer from being ready. Undefined up to release 0.11. */
-  readonly awaited: readonly string[] | undefined
+  /** The unfinished copies that keep the peer from being ready. Releases up to 0.11 name none. */
+  readonly awaited: readonly string[]
   /** Whether most of our leaves were empty there, as they are at a peer with only new writes. */
   readonly isSparse: boolean
 }
@@ -20,14 +20,12 @@ export function vouchesFor(name: string, { sum }: ReplicaPeer, report: CopyRepor
 }
 
 /**
- * What the donor's unfinished copy of a source means for us. In every state, we do not vouch for
+ * What the donor's unfinished copy of a source means for us. In both states, we do not vouch for
  * that source.
  * - `awaited`: the donor waits for the source's keys, and so do we.
- * - `awaited-if-gone`: the donor runs 0.11, and does not say whether it waits. It also names running
- *   members that are only a few writes ahead, so we wait only for a source that has gone.
  * - `released`: the donor does not wait, or another peer is sending us the rest.
  */
-type Gap = 'awaited' | 'awaited-if-gone' | 'released'
+type Gap = 'awaited' | 'released'
 
 /**
  * The unfinished copies of the donor, which is the peer that gave us most of our keys. Our copy is
@@ -42,17 +40,17 @@ export class InheritedCopy {
 
   constructor(donor?: ReplicaPeer, report?: CopyReport) {
     this.donor = donor
-    for (const name of report?.unfinished ?? []) this.gaps.set(name, gapOf(name, report?.awaited))
+    for (const name of report?.unfinished ?? []) {
+      this.gaps.set(name, report?.awaited.includes(name) ? 'awaited' : 'released')
+    }
   }
 
   get names(): string[] {
     return [...this.gaps.keys()]
   }
 
-  awaited(isRunning: (name: string) => boolean): string[] {
-    return [...this.gaps]
-      .filter(([name, gap]) => gap === 'awaited' || (gap === 'awaited-if-gone' && !isRunning(name)))
-      .map(([name]) => name)
+  get awaited(): string[] {
+    return this.names.filter((name) => this.gaps.get(name) === 'awaited')
   }
 
   hasTried(peer: ReplicaPeer): boolean {
@@ -61,7 +59,7 @@ export class InheritedCopy {
 
   /** Follows a peer's report. We must either have that peer's keys, or be waiting for them. */
   release(peer: ReplicaPeer, report: CopyReport): void {
-    const { unfinished, awaited = unfinished } = report
+    const { awaited } = report
     for (const name of this.names) {
       const isOver = peer === this.donor ? !awaited.includes(name) : vouchesFor(name, peer, report)
       if (isOver) this.gaps.set(name, 'released')
@@ -82,9 +80,4 @@ export class InheritedCopy {
   close(name: string): void {
     this.gaps.delete(name)
   }
-}
-
-function gapOf(name: string, awaited: CopyReport['awaited']): Gap {
-  if (awaited === undefined) return 'awaited-if-gone'
-  return awaited.includes(name) ? 'awaited' : 'released'
 }

@@ -308,16 +308,6 @@ describe('In an ordinary scale-up, a member does not wait', () => {
     const donor = new Copier('donor', 'a', 'b').offer(new Copier('other', 'new'))
     expect(newcomer().copy(donor).lost).toEqual([])
   })
-
-  it.each(['newcomer', 'other'])(
-    'for the running member "%s", which a donor on 0.11 names',
-    (name) => {
-      const member = newcomer().match(new Copier('other'))
-      expect(member.copy(busySource('a'), { unfinished: [name], awaited: undefined }).lost).toEqual(
-        [],
-      )
-    },
-  )
 })
 
 describe("A member's report of the sources that it has copied", () => {

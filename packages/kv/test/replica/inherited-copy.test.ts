@@ -1,18 +1,15 @@
 import { describe, expect, it } from 'vitest'
-import { busySource, Copier, halfCopy } from './copier.ts'
+import { Copier, halfCopy } from './copier.ts'
 
-describe.each([
-  ['this release', {}],
-  ['0.11', { awaited: undefined }],
-])('A member that has copied a half copy from a donor on %s', (_, release) => {
+describe('A member that has copied a half copy', () => {
   function inherit() {
     const { source, donor } = halfCopy()
-    return { source, donor, member: new Copier('member').copy(donor, release) }
+    return { source, donor, member: new Copier('member').copy(donor) }
   }
 
   it('keeps waiting beside another copy of that half', () => {
     const { donor, member } = inherit()
-    expect(member.copy(new Copier('sibling').copy(donor), release).lost).toEqual(['source'])
+    expect(member.copy(new Copier('sibling').copy(donor)).lost).toEqual(['source'])
   })
 
   it('keeps waiting beside a peer that has only new writes', () => {
@@ -20,20 +17,20 @@ describe.each([
   })
 
   it('keeps waiting beside an empty peer, while its own first values are still under way', () => {
-    const member = new Copier('member').offer(halfCopy().donor, release)
+    const member = new Copier('member').offer(halfCopy().donor)
     expect(member.copy(new Copier('peer')).lost).toEqual(['source'])
   })
 
   it('stops waiting when the source is dismissed at the donor alone', () => {
     const { donor, member } = inherit()
     donor.sources.dismiss('source')
-    expect(member.copy(donor, release).lost).toEqual([])
+    expect(member.copy(donor).lost).toEqual([])
   })
 
   it('waits until it has fetched the rest that the donor has got meanwhile', () => {
     const { source, donor, member } = inherit()
-    expect(member.offer(donor.copy(source), release).lost).toEqual(['source'])
-    expect(member.copy(donor, release).lost).toEqual([])
+    expect(member.offer(donor.copy(source)).lost).toEqual(['source'])
+    expect(member.copy(donor).lost).toEqual([])
   })
 
   it('is complete once it has copied a peer with all keys', () => {
@@ -53,11 +50,8 @@ it('a source that restarts empty, and copies a half of its own keys, misses the 
   expect(new Copier('source').copy(halfCopy().donor).lost).toEqual(['source'])
 })
 
-it('a source that a donor on 0.11 is still copying is missed only when it goes away', () => {
-  const source = busySource('a', 'b')
-  const donor = new Copier('donor').offer(source).fetch(source, 'a')
-  const member = new Copier('member').copy(donor, { awaited: undefined })
-  member.replica.memberUp(member.at, 'source')
+it('an old loss at a donor that names no wait, as on 0.11, does not hold up a new member', () => {
+  const member = new Copier('member').copy(halfCopy().donor, { awaited: [] })
   expect(member.lost).toEqual([])
-  expect(member.lose(source).lost).toEqual(['source'])
+  expect(member.sources.unfinished()).toEqual(['source'])
 })
