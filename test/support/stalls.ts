@@ -20,6 +20,10 @@ export function ignoreStalls(): void {
       shouldAdvanceTime: true,
       advanceTimeDelta: TICK_MS,
     })
+    // As on the real clock, no two readings are equal. A round trip within one tick would take 0 ms.
+    const ticked = performance.now.bind(performance)
+    let readings = 0
+    performance.now = () => ticked() + ++readings / 1_000_000
     // Members on real sockets use `systemClock`, which bypasses fake timers.
     const realClock = { ...systemClock }
     Object.assign(systemClock, globalClock)

@@ -37,9 +37,7 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
     expect(shared).toMatchObject({ key: 'greeting', writtenOn: 'node-1' })
     expect(shared.readOn.map(({ name }) => name)).toEqual(['node-2', 'node-3'])
     await expect
-      .poll(() => cluster.events.filter(({ event }) => event === ('heard' as 'ready')), {
-        timeout: 10_000,
-      })
+      .poll(() => cluster.events.filter(({ event }) => event === ('heard' as 'ready')))
       .toMatchObject(agents.map(() => ({ from: 'node-1', data: 'hello, everyone' })))
     needs('signals')
     await cluster.narrated(`kill -9 ${agents[2]?.pid ?? ''}`)

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { Buffer } from 'node:buffer'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { LinkNode, linkPorts } from '../../src/links/sockets/link-node.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
@@ -138,6 +138,8 @@ describe('links on real sockets', () => {
 
   it('reconnect with another gossip key when the key in use is removed, and lose no message', async () => {
     const [a, b] = await linked()
+    // The link's age tells it from its successor.
+    vi.advanceTimersByTime(10)
     a.publish('t', 'x'.repeat(900_000))
     for (const { keyring } of [a, b]) {
       keyring.use(NEW)
