@@ -9,13 +9,27 @@ const HEADER_BYTES = 48
  * burst pass at full speed, so a few quick bytes do not prove that the line is fast.
  */
 const MAX_GROWTH = 12
-/**
- * A slow stream came close to its timeout. For the next `forMs`, the window therefore holds only
- * what the line carries in `targetMs`.
- */
-const CAUTION = { targetMs: 1_000, forMs: 30_000 }
+/** A congested line gets the bytes that it carries in this time. */
+const CONGESTED_TARGET_MS = 1_000
+/** A line counts as congested for this long after its last slow message. */
+const CONGESTED_MS = 30_000
 /** The share of the window that is kept after a pause, since other traffic may have begun. */
 const RESTART_SHARE = 1 / 2
+
+/**
+ * While the line is `clear`, the window grows to the bytes that the line carries in `slowMs`. A
+ * distant or busy peer needs that much, because it confirms late even on a fast line.
+ *
+ * The line is `congested` after a message has taken `slowMs`. The window then aims lower, so that
+ * the messages in flight still arrive in time if the line slows down further.
+ */
+interface State {
+  readonly name: 'clear' | 'congested'
+  /** When the state ends by itself. */
+  readonly until: number
+}
+
+const CLEAR: State = { name: 'clear', until: Number.POSITIVE_INFINITY }
 
 /** The streams that began to write before the first of them was confirmed. */
 interface Round {
@@ -44,9 +58,11 @@ export interface InFlight {
 export class ByteWindow {
   private readonly clock: Clock
   private readonly slowMs: number
+  private state: State = CLEAR
+  /** The size of the window, never below `MIN_BYTES`. */
   private bytes = MIN_BYTES
+  /** The newest round. A stream joins it until its first confirmation. */
   private round: Round | undefined
-  private cautiousUntil = 0
 
   constructor(clock: Clock, slowMs: number) {
     this.clock = clock
@@ -65,32 +81,47 @@ export class ByteWindow {
     for (const each of inFlight) {
       total += each.bytes + HEADER_BYTES
       largest = Math.max(largest, each.bytes)
-      // TCP backs off after a loss, and new streams would keep a slow one from ever catching up.
+      // A late message is large, or its TCP has backed off after a loss. New streams would take most
+      // of the line until that message times out.
       if (each.startedAt < slowBefore) room = MIN_BYTES
     }
     return total - largest < room
   }
 
   timerFor(bytes: number): TransitTimer {
-    const { clock, slowMs } = this
     let startedAt: number
     let round: Round
     const writing = (): void => {
-      startedAt = clock.now()
+      startedAt = this.clock.now()
       round = this.round?.confirmedBytes === 0 ? this.round : { startedAt, confirmedBytes: 0 }
       this.round = round
     }
     const confirmed = (): void => {
-      const now = clock.now()
+      const now = this.clock.now()
       round.confirmedBytes += bytes + HEADER_BYTES
-      const isSlow = now - startedAt >= slowMs
-      if (isSlow) this.cautiousUntil = now + CAUTION.forMs
-      const targetMs = now < this.cautiousUntil ? Math.min(CAUTION.targetMs, slowMs) : slowMs
-      const proven = round.confirmedBytes * Math.min(targetMs / (now - round.startedAt), MAX_GROWTH)
-      // A quick stream never narrows the window: its round may have had little to send.
-      this.bytes = Math.max(proven, isSlow ? MIN_BYTES : this.bytes)
+      if (now - startedAt >= this.slowMs) this.becomeCongested(now)
+      else if (now >= this.state.until) this.becomeClear()
+      this.widen(round, now)
     }
     return { writing, confirmed }
+  }
+
+  /** Also drops the window's size, which was measured while the line was faster. */
+  private becomeCongested(now: number): void {
+    this.state = { name: 'congested', until: now + CONGESTED_MS }
+    this.bytes = MIN_BYTES
+  }
+
+  private becomeClear(): void {
+    this.state = CLEAR
+  }
+
+  /** A low rate never narrows the window here, because the round may have had little to send. */
+  private widen({ startedAt, confirmedBytes }: Round, now: number): void {
+    const { slowMs, state } = this
+    const targetMs = state.name === 'congested' ? Math.min(CONGESTED_TARGET_MS, slowMs) : slowMs
+    const growth = Math.min(targetMs / (now - startedAt), MAX_GROWTH)
+    this.bytes = Math.max(this.bytes, confirmedBytes * growth)
   }
 
   /** Narrows the window after a failure or a pause, when the measurements may no longer hold. */

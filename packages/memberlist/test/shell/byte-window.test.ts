@@ -1,4 +1,3 @@
-// @module-tag simulation
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { globalClock } from '../../src/clock.ts'
 import { UserStreams } from '../../src/shell/streams/user-streams.ts'
@@ -24,7 +23,7 @@ function line(kbit, delayMs = 100) {
     for (const each of open) {
       credit -= Math.min(share, each.left)
       each.left -= share
-      if (each.left <= 0) setTimeout(() => each.resolve(), delayMs)
+      if (each.left <= 0) setTimeout(() => each.resolve(), state.delayMs)
       else if (Date.now() >= each.closesAt) each.reject(new Error('Too slow'))
       else continue
       open.delete(each)
@@ -45,10 +44,18 @@ function line(kbit, delayMs = 100) {
     void Promise.allSettled(
       sizes.map((bytes) => send(bytes).then(() => Date.now() - startedAt)),
     ).then((all) => (outcomes = all))
-    while (outcomes === undefined) await vi.advanceTimersByTimeAsync(STEP_MS)
+    while (outcomes === undefined) {
+      await new Promise((resolve) => process.nextTick(resolve))
+      vi.advanceTimersToNextTimer()
+    }
     return outcomes.map(({ value }) => value ?? Number.POSITIVE_INFINITY)
   }
-  const state = { kbit, burst, durationOf: async (sizes) => Math.max(...(await burst(sizes))) }
+  const state = {
+    kbit,
+    delayMs,
+    burst,
+    durationOf: async (sizes) => Math.max(...(await burst(sizes))),
+  }
   return state
 }
 
@@ -92,6 +99,40 @@ describe('a burst of sendReliable messages on a line with a limited rate', () =>
     changing.kbit = 64
     await changing.burst(times(12, 30_000))
     expect(await changing.durationOf(times(12, 30_000))).toBeLessThan(55_000)
+  })
+
+  it('delivers a large message while many small ones compete for the line', async () => {
+    const sizes = times(100, 10_000).with(20, 300_000)
+    expect(await line(500).burst(sizes)).not.toContain(Number.POSITIVE_INFINITY)
+  })
+
+  it('loses no message if a congested line slows down to a fifth', async () => {
+    const changing = line(800)
+    setTimeout(() => (changing.kbit = 160), 15_000)
+    expect(await changing.burst(times(70, 30_000))).not.toContain(Number.POSITIVE_INFINITY)
+  })
+
+  it('returns to full speed after a busy peer has once been late', async () => {
+    const changing = line(100_000, 4_000)
+    await changing.burst([30_000])
+    changing.delayMs = 1_500
+    vi.advanceTimersByTime(30_000)
+    expect(await changing.durationOf(times(48, 30_000))).toBeLessThan(12_000)
+  })
+
+  it('sends a large burst all at once after a small message has been confirmed', async () => {
+    const { durationOf } = line(100_000, 300)
+    await durationOf(times(24, 30_000))
+    await durationOf([100])
+    expect(await durationOf(times(12, 30_000))).toBeLessThan(500)
+  })
+
+  it('loses no message if the line has become slow during light traffic', async () => {
+    const changing = line(100_000)
+    await changing.burst(times(30, 30_000))
+    changing.kbit = 64
+    for (let count = 0; count < 10; count++) await changing.burst([100])
+    expect(await changing.burst(times(6, 30_000))).not.toContain(Number.POSITIVE_INFINITY)
   })
 
   it('reaches twelve streams although the peer is busy in steps of 2.5 s', async () => {
