@@ -41,5 +41,5 @@ it('the dashboard shows which application processes are joining or degraded, and
   startApplication('web-2', { bootstrapTimeoutMs: 1_000, minimum: 3 })
   await expect.poll(text).toContain('web-2 is degraded.')
   await visit(page, 'topics')
-  await expect.poll(() => row(page, 'outbox').textContent()).toContain('web-1, then web-2')
+  await expect.poll(() => row(page, 'outbox').textContent()).toContain('web-1 (standby: web-2)')
 })

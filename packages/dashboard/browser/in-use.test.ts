@@ -140,7 +140,7 @@ it('the Keys view lists all 41 folders when it is open in three browser tabs at 
   for (const tab of [first, ...others]) {
     await tab.locator('.folders').waitFor({ timeout: 90_000 })
     expect(await tab.locator('.folders button').count()).toBe(41)
-    expect(await tab.getByText('no connection').count()).toBe(0)
+    expect(await tab.getByText('Not connected').count()).toBe(0)
   }
 })
 

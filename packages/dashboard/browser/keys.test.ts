@@ -52,7 +52,7 @@ describe('the Keys view', () => {
     await put(there, 'watched', 'two')
     await expect.poll(() => value.inputValue()).toBe('two')
     await there.call('kv/watched', { method: 'DELETE' })
-    await expect.poll(() => page.getByText('The key is not there any more.').count()).toBe(1)
+    await expect.poll(() => page.getByText('This key no longer exists.').count()).toBe(1)
     await expect.poll(() => row(page, 'watched').count()).toBe(0)
   })
 
@@ -63,11 +63,11 @@ describe('the Keys view', () => {
     await expect.poll(() => value.inputValue()).toBe('first')
     await value.fill('mine')
     await put(here, 'shared', 'theirs')
-    await page.getByText('The value was changed meanwhile').waitFor()
+    await page.getByText('The value has changed since').waitFor()
     await page.getByRole('button', { name: 'Save' }).click()
     await expect.poll(() => page.locator('.details').innerText()).toContain('ERR_KV_CONDITION')
     expect(await read(here, 'shared')).toBe('theirs')
-    await page.getByRole('button', { name: 'Write over it' }).click()
+    await page.getByRole('button', { name: 'Overwrite' }).click()
     await expect.poll(() => read(here, 'shared')).toBe('mine')
   })
 

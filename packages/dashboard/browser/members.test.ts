@@ -28,7 +28,7 @@ describe('the Members view', () => {
     expect(text).toContain(victim.gossip)
     expect(text).toContain('role=db')
     await expect.poll(() => row(page, 'node-2').innerText()).toMatch(/ ms/)
-    expect(await row(page, 'node-1').innerText()).toContain('this one')
+    expect(await row(page, 'node-1').innerText()).toContain('this agent')
   })
 
   it('searches members by name and filters them by state', async () => {

@@ -33,8 +33,8 @@ describe('when one member is not an agent, the Now view', () => {
     onTestFinished(() => example.kill())
     const http = (await example.printed(/^http /)).replace(' ', '://')
     const page = await pages.open(`${agent.url}/#/now`)
-    await page.getByText('1 of them cannot be asked what they see.').waitFor()
-    expect(await page.locator('h1').innerText()).toBe('All 3 members are heard.')
+    await page.getByText('1 of them sent no diagnostic report.').waitFor()
+    expect(await page.locator('h1').innerText()).toBe('All 3 members are online.')
     await fetch(`${http}/add?key=foo&val=bar`)
     await expect.poll(() => page.locator('h1').innerText()).toMatch(/shares no keys/)
     expect(await page.locator('.side').innerText()).toContain('npm start -- --kv go-example')
@@ -45,7 +45,7 @@ describe('the Now view', () => {
   it('shows a healthy cluster, and then a failure with its start time and recommended steps', async () => {
     const page = await pages.open(url, { viewport: { width: 1440, height: 900 } })
     const headline = page.locator('h1')
-    await expect.poll(() => headline.innerText()).toBe('All 6 hear each other.')
+    await expect.poll(() => headline.innerText()).toBe('All 6 members are reachable.')
     expect(await violations(page)).toEqual([])
     await cluster.agents[3]?.kill()
     await expect.poll(() => headline.innerText()).toBe('cache-1 crashed.')
@@ -79,8 +79,29 @@ describe('the Now view', () => {
     await page.getByRole('button', { name: /^Since \d\d:\d\d:\d\d/ }).click()
     await expect.poll(() => page.locator('.ticks .now').innerText()).toMatch(/^at /)
     await page.getByLabel('Moment shown').press('Escape')
-    await page.getByLabel('Whose view the lines show').selectOption('db-1')
+    await page.getByLabel('Point of view').selectOption('db-1')
     await expect.poll(() => page.locator('.lane .lost').count()).toBe(1)
+  })
+
+  it('keeps the time labels clear of the label "now" in narrow and wide windows', async () => {
+    const page = await pages.open(url)
+    for (const width of [900, 1024, 1280]) {
+      await page.setViewportSize({ width, height: 760 })
+      for (const minutes of ['2', '10', '60']) {
+        await page.getByLabel('Time shown').selectOption(minutes)
+        const gaps = await page
+          .locator('.ticks .now')
+          .evaluate((now) =>
+            [...document.querySelectorAll('.ticks :is(span, button):not(.now)')]
+              .filter((label) => label.checkVisibility())
+              .map(
+                (label) => now.getBoundingClientRect().left - label.getBoundingClientRect().right,
+              ),
+          )
+        expect(gaps.length).toBeGreaterThan(0)
+        expect(Math.min(...gaps)).toBeGreaterThanOrEqual(0)
+      }
+    }
   })
 
   it('fits a phone screen when it is shown in Chinese with the dark theme', async () => {
@@ -95,7 +116,7 @@ describe('the Now view', () => {
   it('removes a failed member when it is dismissed', async () => {
     const page = await pages.open(url)
     await page.getByRole('button', { name: 'dismiss: cache-1' }).click()
-    await expect.poll(() => page.locator('h1').innerText()).toBe('All 5 hear each other.')
+    await expect.poll(() => page.locator('h1').innerText()).toBe('All 5 members are reachable.')
   })
 })
 

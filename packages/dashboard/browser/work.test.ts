@@ -112,5 +112,5 @@ it('the Work view names a process that does not answer', async () => {
   const page = await pages.open(`${agent.url}/#/work`)
   await row(page, 'outbox').waitFor()
   shops[1]?.signal('SIGSTOP')
-  await page.getByText('No answer from web-2.').waitFor()
+  await page.getByText('No answer from web-2, so').waitFor()
 })

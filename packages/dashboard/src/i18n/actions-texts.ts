@@ -2,12 +2,12 @@ import type { Texts } from './language.ts'
 
 export const actionsTexts = {
   actionsIntro: [
-    'These actions apply to {name}. Each one asks first.',
+    'These actions apply to {name}. Each one asks for confirmation.',
     '这些操作都作用于 {name}，执行前会先确认。',
   ],
   actionJoin: ['Join members', '加入成员'],
   actionJoinText: [
-    'Merges its cluster with that of other members.',
+    'Connects this agent to other members, and merges their clusters.',
     '把它所在的集群与其他成员的集群合并。',
   ],
   joinIntro: [
@@ -16,28 +16,31 @@ export const actionsTexts = {
   ],
   joinAddresses: ['Addresses', '地址'],
   joinAddressesHint: [
-    'One or more of HOST:PORT, separated by spaces or line breaks.',
+    'One or more HOST:PORT addresses, separated by spaces or line breaks.',
     '一个或多个 HOST:PORT，用空格或换行分隔。',
   ],
   joinDone: ['{reached} of {count} addresses answered.', '{count} 个地址中有 {reached} 个应答。'],
   actionMetadata: ['Set the metadata', '设置元数据'],
-  actionMetadataText: ['All members see it next to the name.', '所有成员都会在它的名称旁看到。'],
+  actionMetadataText: [
+    'All members see the metadata next to this agent’s name.',
+    '所有成员都会在它的名称旁看到。',
+  ],
   metadataIntro: [
-    'All members will see this for {name}.',
+    'All members will see this metadata for {name}.',
     '所有成员都会看到 {name} 的这些元数据。',
   ],
   metadataHint: [
     'Up to 512 bytes, such as role=db zone=a.',
     '最多 512 字节，例如 role=db zone=a。',
   ],
-  metadataDone: ['The metadata is set.', '元数据已设置。'],
+  metadataDone: ['The metadata was saved.', '元数据已设置。'],
   actionLeave: ['Leave the cluster', '离开集群'],
   actionLeaveText: [
-    'Says goodbye to the others, and ends the agent.',
+    'Notifies the other members, and stops the agent.',
     '先通知其他成员，再退出 Agent。',
   ],
   leaveIntro: [
-    '{name} says goodbye to {count} other members and ends, and so does this page. You can only start it again on its own machine.',
+    '{name} will notify {count} other members and exit, and this page will stop working. You can restart the agent only from its own machine.',
     '{name} 会先通知其他 {count} 个成员，然后退出，这个页面也随之失效。只能在它所在的机器上重新启动它。',
   ],
   leaveConfirm: ['To confirm, type its name: {name}', '若要继续，请输入它的名称：{name}'],
@@ -49,18 +52,18 @@ export const actionsTexts = {
     '成员间的数据包用第一个密钥加密，用任一密钥都可解密。每个成员有自己的列表。',
   ],
   gossipKeysNone: [
-    'This member does not encrypt: it was started without --key.',
+    'Encryption is off, because this member was started without --key.',
     '此成员不加密：启动时没有 --key。',
   ],
   keyBits: ['{bits} bits', '{bits} 位'],
-  keyPrimary: ['encrypts', '用于加密'],
+  keyPrimary: ['primary', '用于加密'],
   rotateAdd: ['Add the new key on every member.', '在每个成员上添加新密钥。'],
   rotateUse: [
-    'When all have it, use it on every member.',
+    'Once all members have the new key, switch each of them to it.',
     '所有成员都有之后，在每个成员上启用它。',
   ],
   rotateRemove: [
-    'When all use it, remove the old one on every member.',
+    'Once all members use the new key, remove the old one from each of them.',
     '所有成员都启用之后，在每个成员上移除旧密钥。',
   ],
   keyAdd: ['Add a key', '添加密钥'],
@@ -68,22 +71,22 @@ export const actionsTexts = {
     'Add it to every member before any of them uses it. Members without it would be cut off.',
     '先把它添加到每个成员，然后才能启用，否则没有它的成员会断开。',
   ],
-  keyAdded: ['The key is added.', '密钥已添加。'],
+  keyAdded: ['The key was added.', '密钥已添加。'],
   gossipKey: ['Key', '密钥'],
   gossipKeyHint: [
     '16, 24 or 32 bytes in base64 or hexadecimal. You will not see it again, so keep it.',
     '16、24 或 32 字节，base64 或十六进制。之后不再显示，请保存好。',
   ],
-  keyGenerate: ['Make a new one', '生成新密钥'],
+  keyGenerate: ['Generate a key', '生成新密钥'],
   keyUse: ['Use this key', '启用此密钥'],
   keyUseIntro: ['This member will encrypt with key {id}.', '此成员将用密钥 {id} 加密。'],
   keyUseConfirm: ['Every member has this key.', '每个成员都有这个密钥。'],
-  keyUsed: ['Key {id} encrypts now.', '密钥 {id} 现在用于加密。'],
+  keyUsed: ['Key {id} is now used for encryption.', '密钥 {id} 现在用于加密。'],
   keyRemove: ['Remove this key', '移除此密钥'],
   keyRemoveIntro: [
     'This member will no longer read packets that are encrypted with key {id}.',
     '此成员将无法解密用密钥 {id} 加密的内容。',
   ],
   keyRemoveConfirm: ['No member encrypts with this key.', '没有成员再用这个密钥加密。'],
-  keyRemoved: ['Key {id} is removed.', '密钥 {id} 已移除。'],
+  keyRemoved: ['Key {id} was removed.', '密钥 {id} 已移除。'],
 } as const satisfies Texts

@@ -97,25 +97,21 @@ function Ticks() {
   const hasMark = since > begin.value && since < end.value - stepMs * 0.9
   const time = formatTime(moment.value ?? end.value)
   const shown = ticks.filter(
-    (at) => at < end.value - stepMs * 0.8 && (!hasMark || Math.abs(at - since) > stepMs / 2),
+    (at) => at < end.value && (!hasMark || Math.abs(at - since) > stepMs / 2),
   )
   return (
     <div class="ticks">
       {shown.map((at) => (
-        <span key={at} style={{ left: placeOf(at) }}>
-          {formatTime(at).slice(0, stepMs < 60_000 ? 8 : 5)}
-        </span>
+        <div key={at} class="tick" style={{ left: placeOf(at) }}>
+          <span>{formatTime(at).slice(0, stepMs < 60_000 ? 8 : 5)}</span>
+        </div>
       ))}
       {hasMark && (
-        <button
-          type="button"
-          class="mark"
-          style={{ left: placeOf(since) }}
-          title={t('goBack')}
-          onClick={() => goBackTo(since)}
-        >
-          {formatTime(since)}
-        </button>
+        <div class="tick" style={{ left: placeOf(since) }}>
+          <button type="button" class="mark" title={t('goBack')} onClick={() => goBackTo(since)}>
+            {formatTime(since)}
+          </button>
+        </div>
       )}
       <span class="now">{t(moment.value === undefined ? 'nowAt' : 'thenAt', { time })}</span>
       <input

@@ -12,12 +12,13 @@ export function ConnectionState() {
   const score = health.value ?? 0
   const state = !isLive.value
     ? t(stream.value.phase === 'connecting' ? 'connecting' : 'offline')
-    : t(isCutOff.value ? 'aloneState' : 'live')
+    : t('live')
   return (
     <p class="connection">
       <span class={isLive.value && !isCutOff.value ? 'beat' : 'beat off'} />
-      <span>{state}</span>
-      <AgentMenu />
+      <span>
+        <span>{state}</span> <AgentMenu /> {isLive.value && isCutOff.value && t('aloneState')}
+      </span>
       {score > 0 && (
         <span class="badge state-suspect" title={t('healthMeaning')}>
           <Sign name="warning" />
