@@ -13,6 +13,8 @@ export const PROBE_ID = 0
 const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
 const PROBE = encodeFrame({ ...EMPTY, type: 'request', handler: '', key: undefined, timeoutMs: 0 })
 const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-handler' })
+/** A new link sends up to this many probes in a row, since its processes are often still busy. */
+const OPENING_PROBES = 4
 /** The frames that wait for the link's window. All others steer the link, and are written at once. */
 const QUEUED = new Set<OutgoingFrame['type']>(['request', 'response', 'cancel'])
 
@@ -296,6 +298,7 @@ export class Link {
     if (this.probesAnswered !== this.probesSent) return
     this.window.timed(now - this.probedAt)
     this.speedTest.timed(now, now - this.probedAt)
+    if (this.probesSent < OPENING_PROBES) this.probeForSpeedTest(now)
   }
 
   /**
@@ -364,7 +367,7 @@ export class Link {
 
   /** Ignores the window from now on. When a process exits, only what its kernel has still arrives. */
   sendAll(now: number): void {
-    this.window.lift()
+    this.window.becomeLifted()
     this.useWindow(now)
   }
 

@@ -15,6 +15,18 @@ interface Sample {
   bytes: number
 }
 
+type State =
+  /** The line has never been full. `grewAt` is when the window last grew while data was waiting. */
+  | { readonly name: 'starting'; grewAt: number }
+  /** The line has been full, but only at a rate at which queued data has no long wait. */
+  | { readonly name: 'fast' }
+  /** The line is full and thin. It has been so since this time, and this offset in the output. */
+  | { readonly name: 'slow'; readonly since: number; readonly offset: number }
+  /** The line has been slow and now keeps up, perhaps only because it has less to carry. */
+  | { readonly name: 'relieved' }
+  /** The link is local or ending, and has no limit. `isSlow` is the last verdict on its line. */
+  | { readonly name: 'lifted'; readonly isSlow: boolean }
+
 /** A sample lasts for one round trip and this long. */
 const SAMPLE_MS = 125
 /** A longer round trip is due to a blocked thread, and not to distance. */
@@ -40,23 +52,29 @@ const LOSS_BURST_BYTES = 32 * 1024
 export const NEAR_MS = 10
 /** Even the slowest line confirms a record in this time. */
 const BLOCKED_MS = 900
-/** How long we watch a saturated line before we state its rate. */
+/** How long we watch a full line before we state its rate. */
 const RATE_MS = 20_000
 
 /**
  * Decides how many unconfirmed bytes a link may have in flight. Nothing can overtake the bytes that
  * the kernel has accepted, so there should be just enough of them to fill the line.
  *
- * The window is twice what the peer confirms during a sample. On a saturated line, that is the data
- * of two round trips and a quarter of a second.
+ * The window grows to twice what the peer confirms during a sample. On a full line, that is the data
+ * of two round trips and a quarter of a second. It shrinks to that size when the line lags.
  *
- * The delay of a confirmation plays no part, because a busy event loop delays it just as a slow line
- * does. But a busy process confirms everything in one burst, which widens the window, while a slow
- * line spreads the confirmations out.
+ * A late confirmation alone never narrows the window, because a busy event loop delays it just as a
+ * slow line does. But a busy process confirms everything in one burst, while a slow line spreads the
+ * confirmations out. Delay counts in two ways: the shortest round trip gives the peer's distance and
+ * the length of a sample, and a long silence on a new link is taken for a blocked peer.
+ *
+ *     starting -> fast -> slow <-> relieved
+ *
+ * A thin line skips `fast`, and every state can become `lifted`, which is final.
  */
 export class LinkWindow {
-  /** Whether `isSlow` has ever been true. */
-  wasSlow = false
+  /** The shortest round trip so far. */
+  roundTripMs: number
+  private state: State = { name: 'starting', grewAt: Number.NEGATIVE_INFINITY }
   private bytes: number
   private sentBytes = 0
   private confirmedBytes = 0
@@ -64,16 +82,6 @@ export class LinkWindow {
   private readonly checkpoints: Checkpoint[] = []
   private sample: Sample = { since: Number.NEGATIVE_INFINITY, awaitedBytes: 0, bytes: 0 }
   private former = this.sample
-  /**
-   * Set while the line is saturated. That begins and ends with two samples in a row. A single one
-   * proves nothing, since a thread may have been blocked or a packet lost.
-   */
-  private saturation: { readonly since: number; readonly offset: number } | undefined
-  /** When the window last grew while data was waiting. Undefined once the line has been saturated. */
-  private grewAt: number | undefined = Number.NEGATIVE_INFINITY
-  private isLifted = false
-  /** The shortest round trip so far. */
-  roundTripMs: number
   /** Until this time, padding may be holding up the slowest line. */
   private paddedUntil = Number.NEGATIVE_INFINITY
   private readonly limits: LinkLimits
@@ -81,34 +89,34 @@ export class LinkWindow {
   constructor(limits: LinkLimits, roundTripMs: number, isLocal: boolean) {
     this.limits = limits
     this.roundTripMs = isLocal ? 0 : Math.min(roundTripMs, MAX_ROUND_TRIP_MS)
-    this.bytes = isLocal ? limits.maxWindowBytes : limits.firstWindowBytes
-    if (!this.isNear) this.bytes /= 2
-    if (isLocal) this.lift()
+    this.bytes = this.isNear ? limits.firstWindowBytes : limits.firstWindowBytes / 2
+    if (isLocal) this.becomeLifted()
   }
 
   get isNear(): boolean {
     return this.roundTripMs <= NEAR_MS
   }
 
-  /** Whether the window is still narrow, although the line has never been slow. */
+  /** Whether the window is still narrow, although the line has never been full. */
   get isUnmeasured(): boolean {
-    return !this.wasSlow && this.bytes < this.limits.waitingBytes
+    return this.state.name === 'starting' && this.isNarrow
   }
 
   get hasRoom(): boolean {
-    return this.isLifted || this.sentBytes - this.confirmedBytes < this.bytes
+    return this.state.name === 'lifted' || this.sentBytes - this.confirmedBytes < this.bytes
   }
 
   /** The size of a part of a frame. */
   get pieceBytes(): number {
-    if (this.isLifted) return this.limits.partBytes
+    if (this.state.name === 'lifted') return this.limits.partBytes
     const share = Math.floor(this.bytes / PIECES_PER_WINDOW)
     return Math.min(Math.max(share, MIN_PIECE_BYTES), this.limits.partBytes)
   }
 
   /** A window needs several TLS records, or else any line would confirm it in one burst. */
   get recordBytes(): number {
-    return this.isLifted ? Number.POSITIVE_INFINITY : Math.max(this.bytes / 4, MIN_PIECE_BYTES)
+    if (this.state.name === 'lifted') return Number.POSITIVE_INFINITY
+    return Math.max(this.bytes / 4, MIN_PIECE_BYTES)
   }
 
   /** The share of the window that is due to distance: the data of two round trips. */
@@ -116,22 +124,27 @@ export class LinkWindow {
     return (this.bytes * this.roundTripMs) / (this.roundTripMs + SAMPLE_MS)
   }
 
-  /** Whether the line is saturated, and so thin that queued data has a long wait. */
+  /** Whether the line is full, and so thin that queued data has a long wait. */
   get isSlow(): boolean {
-    return this.saturation !== undefined && this.bytes < this.limits.waitingBytes
+    const { state } = this
+    return state.name === 'lifted' ? state.isSlow : state.name === 'slow'
   }
 
-  /** The rate of a line that has been saturated for a while, or else undefined. */
+  /** Whether the line is slow, or has been. */
+  get wasSlow(): boolean {
+    return this.isSlow || this.state.name === 'relieved'
+  }
+
+  /** The rate of a line that has been slow for a while, or else undefined. */
   get kbitPerSecond(): number | undefined {
-    const { saturation, sample } = this
-    if (saturation === undefined || sample.since - saturation.since < RATE_MS) return undefined
-    const bytes = this.confirmedBytes - sample.bytes - saturation.offset
-    return (8 * bytes) / (sample.since - saturation.since)
+    const { state, sample } = this
+    if (state.name !== 'slow' || sample.since - state.since < RATE_MS) return undefined
+    return (8 * (this.confirmedBytes - sample.bytes - state.offset)) / (sample.since - state.since)
   }
 
   get needsCheckpoint(): boolean {
     const apartBytes = Math.max(Math.floor(this.bytes / PIECES_PER_WINDOW), MIN_PIECE_BYTES)
-    return !this.isLifted && this.sentBytes - this.lastOffset >= apartBytes
+    return this.state.name !== 'lifted' && this.sentBytes - this.lastOffset >= apartBytes
   }
 
   /**
@@ -142,20 +155,20 @@ export class LinkWindow {
    * messages, whose publisher is about to be told that they were sent, and may then exit.
    */
   blockedInMs(now: number, hasMessages: boolean): number {
-    const oldest = this.checkpoints.at(0)
     const mayWiden =
       this.isUnmeasured &&
       hasKeptUp(this.sample) &&
       this.roundTripMs <= (hasMessages ? BLOCKED_MS / 2 : NEAR_MS)
-    if (oldest === undefined || this.hasRoom || !mayWiden) return Number.POSITIVE_INFINITY
+    const oldest = this.hasRoom ? undefined : this.checkpoints.at(0)
+    if (oldest === undefined || !mayWiden) return Number.POSITIVE_INFINITY
     const silentSince = Math.max(oldest.sentAt, this.sample.since, this.paddedUntil)
     return Math.max(0, Math.ceil(silentSince + BLOCKED_MS - now))
   }
 
   /** How much longer answers may be late because the window began narrower than the line. */
   rampUpMs(now: number): number {
-    if (this.grewAt === undefined) return 0
-    return Math.max(0, this.grewAt + CATCH_UP_ROUND_TRIPS * this.roundTripMs - now)
+    if (this.state.name !== 'starting') return 0
+    return Math.max(0, this.state.grewAt + CATCH_UP_ROUND_TRIPS * this.roundTripMs - now)
   }
 
   widen(): void {
@@ -164,17 +177,12 @@ export class LinkWindow {
 
   /** Makes room for all that may wait in a socket, and for the headers of its frames. */
   provedFast(): void {
-    this.resize(Math.max(this.bytes, this.limits.waitingBytes + this.limits.partBytes))
+    this.growTo(this.limits.waitingBytes + this.limits.partBytes)
   }
 
   /** Records how much padding is in flight. */
   padded(now: number, bytes: number): void {
     this.paddedUntil = now + (8 * bytes) / this.limits.minKbitPerSecond
-  }
-
-  /** Removes the limit for good. */
-  lift(): void {
-    this.isLifted = true
   }
 
   timed(roundTripMs: number): void {
@@ -200,36 +208,68 @@ export class LinkWindow {
     this.checkpoints.shift()
     this.timed(now - checkpoint.sentAt)
     if (now - this.sample.since >= this.roundTripMs + SAMPLE_MS) this.nextSample(now)
-    const { sample, limits, bytes: before } = this
-    sample.bytes += checkpoint.offset - this.confirmedBytes
+    this.sample.bytes += checkpoint.offset - this.confirmedBytes
     this.confirmedBytes = checkpoint.offset
-    const isKeptUp = hasKeptUp(sample)
-    if (isKeptUp || sample.bytes > LOSS_BURST_BYTES)
-      this.resize(Math.max(this.bytes, 2 * this.provenBytes(now)))
-    // If there was too little data to fill the window, the line was not the limit.
+    const { state, sample, bytes: before } = this
+    if (hasKeptUp(sample) || sample.bytes > LOSS_BURST_BYTES) this.growTo(2 * this.provenBytes(now))
+    if (state.name === 'starting') {
+      this.skipDoublings(now)
+      if (isWaiting && this.bytes > before) state.grewAt = now
+    } else if (state.name === 'slow' && this.hasCaughtUp(isWaiting)) this.becomeRelieved()
+    return true
+  }
+
+  /** Removes the limit for good. */
+  becomeLifted(): void {
+    this.state = { name: 'lifted', isSlow: this.isSlow }
+  }
+
+  private becomeFast(): void {
+    this.state = { name: 'fast' }
+  }
+
+  private becomeSlow(now: number): void {
+    this.state = { name: 'slow', since: now, offset: this.confirmedBytes }
+  }
+
+  private becomeRelieved(): void {
+    this.state = { name: 'relieved' }
+  }
+
+  private get isNarrow(): boolean {
+    return this.bytes < this.limits.waitingBytes
+  }
+
+  /** Whether the line has carried all the data that there was, or has kept up for two samples. */
+  private hasCaughtUp(isWaiting: boolean): boolean {
     const isDrained = this.checkpoints.length === 0 && !isWaiting
-    if (isDrained || (isKeptUp && hasKeptUp(this.former))) this.saturation = undefined
-    // Skip doublings on a fast line, since each costs a busy process a long turn.
+    return isDrained || !this.isNarrow || (hasKeptUp(this.sample) && hasKeptUp(this.former))
+  }
+
+  /** Widens the window after a burst of confirmations. Each doubling costs a busy process a turn. */
+  private skipDoublings(now: number): void {
+    const { sample, limits } = this
     const isBurst =
       now - sample.since <= BURST_MS && sample.bytes >= KEPT_UP_SHARE * limits.firstWindowBytes
-    if (isKeptUp && isBurst && !this.wasSlow && this.saturation === undefined) {
-      const nearBytes = this.isNear ? NEAR_GROWTH * sample.bytes : 0
-      this.resize(Math.max(this.bytes, 2 * limits.partBytes, nearBytes))
-    }
-    if (isWaiting && this.bytes > before && this.grewAt !== undefined) this.grewAt = now
-    return true
+    if (!isBurst || !hasKeptUp(sample)) return
+    this.growTo(2 * limits.partBytes)
+    if (this.isNear) this.growTo(NEAR_GROWTH * sample.bytes)
   }
 
   private nextSample(now: number): void {
     const { sample, former } = this
-    if (!hasKeptUp(sample) && (this.saturation !== undefined || !hasKeptUp(former))) {
-      this.saturation ??= { since: now, offset: this.confirmedBytes }
-      this.grewAt = undefined
-      this.resize(2 * this.carriedBytes(now))
-    }
-    this.wasSlow ||= this.isSlow
+    // A single sample does not make a line slow: a thread may have been blocked, or a packet lost.
+    if (!hasKeptUp(sample) && (this.isSlow || !hasKeptUp(former))) this.fitToFullLine(now)
     this.former = sample
     this.sample = { since: now, awaitedBytes: this.lastOffset - this.confirmedBytes, bytes: 0 }
+  }
+
+  private fitToFullLine(now: number): void {
+    this.resize(2 * this.carriedBytes(now))
+    const { name } = this.state
+    if (name === 'slow' || name === 'lifted') return
+    if (this.isNarrow) this.becomeSlow(now)
+    else if (name === 'starting') this.becomeFast()
   }
 
   /** What the line carries during one sample, judging by the last two and the pause between them. */
@@ -248,6 +288,10 @@ export class LinkWindow {
     const { bytes, since } = this.sample
     const isBunched = this.wasSlow && !hasKeptUp(this.former) && now - since > BURST_MS
     return isBunched ? Math.min(bytes, this.carriedBytes(now)) : bytes
+  }
+
+  private growTo(bytes: number): void {
+    this.resize(Math.max(this.bytes, bytes))
   }
 
   private resize(bytes: number): void {
