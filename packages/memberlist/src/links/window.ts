@@ -211,7 +211,7 @@ export class LinkWindow {
     this.sample.bytes += checkpoint.offset - this.confirmedBytes
     this.confirmedBytes = checkpoint.offset
     const { state, sample, bytes: before } = this
-    if (hasKeptUp(sample) || sample.bytes > LOSS_BURST_BYTES) this.growTo(2 * this.provenBytes(now))
+    if (hasKeptUp(sample)) this.growTo(2 * this.provenBytes(now))
     if (state.name === 'starting') {
       this.skipDoublings(now)
       if (isWaiting && this.bytes > before) state.grewAt = now
@@ -286,7 +286,7 @@ export class LinkWindow {
    */
   private provenBytes(now: number): number {
     const { bytes, since } = this.sample
-    const isBunched = this.wasSlow && !hasKeptUp(this.former) && now - since > BURST_MS
+    const isBunched = !hasKeptUp(this.former) && now - since > BURST_MS
     return isBunched ? Math.min(bytes, this.carriedBytes(now)) : bytes
   }
 

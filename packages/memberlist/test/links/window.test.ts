@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { encodeFrame } from '../../src/links/frame.ts'
-import { behindLine, text } from './line.ts'
+import { linkLimits } from '../../src/links/limits.ts'
+import { LinkWindow } from '../../src/links/window.ts'
+import { behindLine, LAN, text } from './line.ts'
 import { Network } from './network.ts'
+import { WindowedLine } from './windowed-line.ts'
 
 describe.each([5, 6])('a line of 64 kbit/s for each peer of version %i', (version) => {
   it.each([1, 4])('carries a large message to %i of them at nearly its rate', (peers) => {
@@ -238,5 +241,232 @@ describe('a fast line', () => {
     a.publish('t', text(20 * 256 * 1024))
     expect(msUntil(() => b.delivered.length === 2)).toBeGreaterThan(20 * 150)
     expect(b.delivered).toHaveLength(2)
+  })
+})
+
+const MB = 1_000_000
+/** A line that has been full for 3 s, and has data for 9 s more. */
+const fullLine = (kbitPerSecond, roundTripMs = 30) =>
+  new WindowedLine(kbitPerSecond, roundTripMs)
+    .send(1_500 * kbitPerSecond)
+    .run(3_000)
+    .watch()
+
+describe('a lease renewal on a thin line', () => {
+  it('waits about a second behind the first burst to a distant peer', () => {
+    expect(new WindowedLine(64, 30).send(MB).run(10_000).longestWaitMs).toBeLessThan(1_200)
+  })
+
+  it('waits under half a second once the line is measured', () => {
+    expect(fullLine(128).run(5_000).longestWaitMs).toBeLessThan(500)
+  })
+
+  it('waits no longer because light traffic was confirmed quickly', () => {
+    const line = new WindowedLine(128, 30)
+    for (let count = 0; count < 20; count++) line.send(2_000).run(300)
+    expect(line.send(MB).run(3_000).longestWaitMs).toBeLessThan(1_000)
+  })
+
+  it('waits no longer because light traffic once lost a packet', () => {
+    const line = new WindowedLine(128, 30).send(2_000).stall(1_500)
+    expect(line.send(MB).run(3_000).longestWaitMs).toBeLessThan(1_000)
+  })
+
+  it('waits no longer because the first burst lost a packet', () => {
+    const line = new WindowedLine(128, 30).send(MB).run(300).stall(1_500)
+    expect(line.run(3_000).longestWaitMs).toBeLessThan(1_500)
+  })
+
+  it('waits no longer because a later burst lost its first packet', () => {
+    const line = fullLine(128).run(15_000).send(2_000).run(1_000)
+    expect(line.send(MB).stall(1_500).longestWaitMs).toBeLessThan(1_000)
+  })
+
+  it('waits no longer because a satellite delays the first confirmation', () => {
+    expect(new WindowedLine(64, 800).send(MB).run(1_500).longestWaitMs).toBeLessThan(1_200)
+  })
+
+  it('waits no longer because confirmations queue behind traffic in the other direction', () => {
+    const line = fullLine(512, 1)
+    line.finish(() => line.stall(1_000, 5).run(700))
+    expect(line.longestWaitMs).toBeLessThan(1_000)
+  })
+
+  it('waits under a second although the line keeps losing packets', () => {
+    const line = fullLine(64)
+    line.finish(() => line.stall(1_000).run(700))
+    expect(line.longestWaitMs).toBeLessThan(1_000)
+  })
+
+  it('waits under half a second on a nearby line that carries the first window in a sample', () => {
+    expect(new WindowedLine(2_000, 1).send(MB).run(2_000).longestWaitMs).toBeLessThan(500)
+  })
+})
+
+describe('a lease renewal on a nearby line of 20 Mbit/s', () => {
+  it('waits under a second if the sender is always busy', () => {
+    const line = new WindowedLine(20_000, 1).send(20 * MB)
+    line.finish(() => line.stall(200))
+    expect(line.longestWaitMs).toBeLessThan(1_000)
+  })
+
+  it('waits under a second if the peer blocks during a second transfer', () => {
+    const line = new WindowedLine(20_000, 1).send(5 * MB).run(3_000)
+    expect(
+      line
+        .send(20 * MB)
+        .stall(700)
+        .run(2_000).longestWaitMs,
+    ).toBeLessThan(1_000)
+  })
+})
+
+describe('a transfer', () => {
+  it('of 20 MB takes five turns of a sender that was too busy for a speed test', () => {
+    const line = new WindowedLine(LAN, 1).send(20 * MB)
+    expect(line.finish(() => line.stall(200))).toBeLessThanOrEqual(5 * 200)
+  })
+
+  it('of 15 kB to a nearby peer does not wait for the speed test', () => {
+    expect(new WindowedLine(LAN, 1).send(15_000).heldBytes).toBe(0)
+  })
+
+  it('keeps its wide window while the peer is blocked', () => {
+    const line = new WindowedLine(LAN, 1)
+      .send(MB)
+      .run(1_000)
+      .send(100 * MB)
+    expect(line.window.blockedInMs(line.now, true)).toBe(Number.POSITIVE_INFINITY)
+  })
+
+  it('regains its speed after each block of its process', () => {
+    const line = fullLine(512)
+    expect(line.finish(() => line.stall(1_000).run(700))).toBeLessThan(14_000)
+  })
+
+  it('keeps most of its speed on 2 Mbit/s although confirmations come in bunches', () => {
+    const line = fullLine(2_000, 1)
+    expect(line.finish(() => line.stall(1_000, 20).run(700))).toBeLessThan(15_000)
+  })
+
+  it('fills a distant thin line although confirmations come in bunches', () => {
+    const line = fullLine(64, 150)
+    expect(line.finish(() => line.stall(1_000, 20).run(700))).toBeLessThan(12_000)
+  })
+
+  it('of requests reaches the kernel of a nearby peer that blocks before the speed test', () => {
+    const { network, a, b, msUntil } = behindLine(LAN, { delayMs: 1, startMs: 0 })
+    msUntil(() => a.settled.length > 0, 0.1)
+    b.block(10_000)
+    a.ask('b0', text(100_000))
+    network.run(2_500)
+    expect(a.links.connector.peer('b0').link.hasSentAllParts).toBe(true)
+  })
+})
+
+describe('the verdict that a line is slow, which lets requests and locks pass messages,', () => {
+  it('is not given for one block on a fast line', () => {
+    const line = new WindowedLine(LAN, 1).send(MB).run(1).stall(500)
+    expect(line.run(1_000).slowMs).toBe(0)
+  })
+
+  it('is not given if the line keeps up again after one lost packet', () => {
+    const line = new WindowedLine(2_000, 30).send(8_000).run(40).stall(500).run(200)
+    expect(line.send(8_000).run(1_000).window.wasSlow).toBe(false)
+  })
+
+  it('is not given for a full line of 20 Mbit/s', () => {
+    expect(fullLine(20_000).run(12_000).window.wasSlow).toBe(false)
+  })
+
+  it('outlasts the burst of confirmations after a lost packet', () => {
+    expect(fullLine(128).stall(1_000).run(1_000).slowMs).toBe(2_000)
+  })
+
+  it('lasts while the kernel drains after a sudden drop', () => {
+    const line = fullLine(2_000)
+    line.kbitPerSecond = 64
+    expect(line.run(20_000).slowMs).toBe(20_000)
+  })
+
+  it('lasts until the last data has crossed', () => {
+    const line = fullLine(64)
+    expect(line.finish() - line.slowMs).toBeLessThan(100)
+  })
+
+  it('ends with the transfer', () => {
+    expect(fullLine(64).run(10_000).window.isSlow).toBe(false)
+  })
+
+  it('ends at once when the line becomes fast', () => {
+    const line = fullLine(4_000).send(100 * MB)
+    line.kbitPerSecond = 12_000
+    expect(line.run(5_000).slowMs).toBeLessThan(500)
+  })
+
+  it.each([
+    ['during', 0],
+    ['after', 10_000],
+  ])('holds for locks %s the transfer', (_when, afterMs) => {
+    expect(fullLine(64).run(afterMs).window.wasSlow).toBe(true)
+  })
+
+  it('holds for the frames that a leaving process still writes', () => {
+    const { window } = fullLine(64)
+    window.becomeLifted()
+    expect(window.isSlow).toBe(true)
+  })
+})
+
+describe('the warning about a thin line', () => {
+  it('is not given for a dip of ten seconds', () => {
+    expect(fullLine(24).run(7_000).window.kbitPerSecond).toBeUndefined()
+  })
+})
+
+describe('the release of a lock, which waits for its writes,', () => {
+  const graceMs = ({ window, now }) => window.rampUpMs(now)
+
+  it('waits on while the window to a distant peer is still growing', () => {
+    expect(graceMs(new WindowedLine(LAN, 400).send(20 * MB).run(2_000))).toBeGreaterThan(400)
+  })
+
+  it.each([128, 20_000])('does not wait on once a line of %i kbit/s is full', (rate) => {
+    expect(graceMs(fullLine(rate, 150))).toBe(0)
+  })
+
+  it('does not wait on if the window has held nothing back', () => {
+    expect(graceMs(new WindowedLine(LAN, 400).send(8_000).run(500))).toBe(0)
+  })
+
+  it('does not wait on once the window has stopped growing', () => {
+    expect(graceMs(new WindowedLine(10 * LAN, 150).send(1_000 * MB).run(4_000))).toBe(0)
+  })
+})
+
+describe('a link without a limit', () => {
+  const local = () => new LinkWindow(linkLimits, 50, true)
+
+  it('holds nothing back from a process on the same host', () => {
+    expect(new WindowedLine(LAN, 1, local()).send(20 * MB).heldBytes).toBe(0)
+  })
+
+  it('holds nothing back from an exit, even if the line then turns out thin', () => {
+    const line = new WindowedLine(64, 30).send(100_000)
+    line.window.becomeLifted()
+    expect(line.run(2_000).send(100_000).heldBytes).toBe(0)
+  })
+
+  it('writes a burst in one turn of the event loop, without small records', () => {
+    expect(local().recordBytes).toBeGreaterThan(MB)
+  })
+
+  it('spends no bytes on checkpoints and small parts', () => {
+    const { network, a, up } = behindLine(LAN)
+    a.links.connector.peer('b0').link.sendAll(network.now)
+    const before = up.carriedBytes
+    for (let count = 0; count < 20; count++) a.publish('t', text(10_000))
+    network.run(10)
+    expect(up.carriedBytes - before).toBeLessThan(20 * 10_018)
   })
 })

@@ -1,6 +1,7 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { deployBehindLine } from './slow-line.ts'
+import { deploy } from './support.ts'
 
 async function behindLine(at, kbitPerSecond, { hasCoordinator = false } = {}) {
   const { world, all } = await deployBehindLine(2, at, kbitPerSecond, hasCoordinator)
@@ -132,4 +133,17 @@ it('gives the next holder on a LAN the first messages that were published under 
     })
   })
   expect(await world.during(seen)).toBe(10)
+})
+
+it('gives a distant next holder the writes that had to wait for the window to grow', async () => {
+  const { world } = await deploy(1)
+  world.network.slow[2] = [250, 250]
+  world.network.slow[3] = [100, 100]
+  const [writer, other] = [(await world.join()).cluster, (await world.join()).cluster]
+  await world.advance(5_000)
+  const write = (count, bytes) => {
+    for (let index = 0; index < count; index++)
+      void writer.map('m').set(`k${index}`, 'x'.repeat(bytes), { acks: 0 })
+  }
+  expect(await handOver({ world, writer, other, write }, 20, 50_000)).toBe(20)
 })
