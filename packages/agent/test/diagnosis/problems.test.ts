@@ -2,13 +2,10 @@ import { utimesSync } from 'node:fs'
 import { KvError } from '@hearsay/kv'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
 import { apiOf } from '../fakes/api.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
-
-ignoreStalls()
 
 const links = { port: 8_946, lowest: 1, highest: 1, isStuck: false }
 const bob = memberOf('bob', { host: '10.0.0.2', speaks: { map: true, links } })

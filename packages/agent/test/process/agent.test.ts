@@ -10,10 +10,12 @@ const patience = { timeout: 60_000 }
 
 describe('hearsay agent', patience, () => {
   test('emits ready first, accepts a join, serves CLI commands, and leaves gracefully on a signal', async () => {
-    const first = agent('--name', 'first', '--meta', 'role=seed')
+    // `hearsay ping` waits only as long as a probe does.
+    const patient = ['--set', 'probeIntervalMs=60000', '--set', 'probeTimeoutMs=20000']
+    const first = agent('--name', 'first', '--meta', 'role=seed', ...patient)
     const ready = await first.event('ready')
     expect(first.events[0]).toBe(ready)
-    const second = agent('--name', 'second', '--join', ready.gossip)
+    const second = agent('--name', 'second', '--join', ready.gossip, ...patient)
     const seen = await first.event('join', ({ member }) => member.name === 'second')
     expect(seen.member).toMatchObject({ state: 'alive', host: '127.0.0.1', local: false })
     const joined = await second.event('joined')
