@@ -52,6 +52,8 @@ export interface Feature {
    * `all` resolves with true.
    */
   disconnect?(clients: Clients): Promise<boolean>
+  /** Starts no more of the application's handlers, and waits for those that have begun. */
+  finishHandlers?(deadline: number): Promise<unknown>
   /**
    * Called before the process leaves the cluster or exits, after all handovers and the last jobs
    * (see `lifecycle/running-work.ts`). The feature waits for what it still has in progress.

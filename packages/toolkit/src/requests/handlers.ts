@@ -1,12 +1,14 @@
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction, type Stop } from '../common/emitter.ts'
+import { HearsayError } from '../common/errors.ts'
 import { anything, type Check } from '../common/shapes.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
 import type { Feature } from '../node/feature.ts'
 import { HANDLES } from '../node/members/view.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { unsent } from '../node/requests/request-errors.ts'
-import type { AskOptions, Handler } from '../node/requests/requests.ts'
+import type { Asking, AskOptions, Handler } from '../node/requests/requests.ts'
+import { isThenable } from '../node/requests/responses.ts'
 import { nameOf, routeTo, type Target } from './target.ts'
 
 export interface RequestStats {
@@ -26,6 +28,12 @@ export class Handlers implements Feature {
   private readonly names = new Set<string>()
   private asked = 0
   private handled = 0
+  /**
+   * The requests whose handlers a shutdown could overlook, and which are still running: those of
+   * this process itself, and those that arrive during the shutdown.
+   */
+  private readonly running = new Set<Asking>()
+  private isFinishing = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -48,9 +56,14 @@ export class Handlers implements Feature {
       return trace(channels.handle, context, () => handler(data, caller))
     }
     const { work } = node.leaving
-    const tracked: Handler<Data, Result> = (data, caller) =>
-      work.runHandler(() => counted(data, caller))
-    const remove = node.requests.handle(name, anything as Check<Data>, tracked, { isSliced: true })
+    const tracked: Handler<Data, unknown> = (data, caller) =>
+      work.isStopping || caller.from === node.self.name
+        ? this.track(caller, () => counted(data, caller))
+        : counted(data, caller)
+    const remove = node.requests.handle(name, anything as Check<Data>, tracked, {
+      isSliced: true,
+      serves: (member) => !this.isFinishing || member === node.self.name,
+    })
     names.add(name)
     node.state.set(HANDLES + name, true)
     return node.keepAlive.until(() => {
@@ -61,6 +74,11 @@ export class Handlers implements Feature {
   }
 
   ask(to: Target, name: string, data: unknown, options?: AskOptions): Promise<unknown> {
+    const { work } = this.node.leaving
+    // This process may be asking itself, and a handler that began now would be cut off.
+    if (this.isFinishing && !work.isClosed && !work.admits(name, work.caller)) {
+      return work.holdBack(name, () => closed(name)).then(() => this.ask(to, name, data, options))
+    }
     if (!channels.ask.hasSubscribers) return this.send(to, name, data, options, undefined)
     const context = { member: this.node.self.name, name, to: nameOf(to), headers: {} }
     return trace(channels.ask, context, () =>
@@ -92,6 +110,51 @@ export class Handlers implements Feature {
   }
 
   handOver(_deadline: number, graceMs: number): Promise<unknown> {
-    return this.node.requests.untilIdle(graceMs)
+    const { requests, leaving, clock } = this.node
+    const earlier = [...this.running]
+    const haveEnded = (): boolean => !earlier.some((each) => this.isAwaited(each))
+    return Promise.all([
+      requests.untilIdle(graceMs),
+      leaving.until(haveEnded, clock.now() + graceMs),
+    ])
   }
+
+  finishHandlers(deadline: number): Promise<unknown> {
+    this.isFinishing = true
+    const haveEnded = (): boolean => ![...this.running].some((each) => this.isAwaited(each))
+    return this.node.leaving.until(haveEnded, deadline)
+  }
+
+  private isAwaited(request: Asking): boolean {
+    return this.running.has(request) && request.isGone !== true
+  }
+
+  private track(request: Asking, handler: () => unknown): unknown {
+    const caller = { isRunning: true, isForHandler: true }
+    const end = (): void => {
+      caller.isRunning = false
+      this.running.delete(request)
+    }
+    let result: unknown
+    try {
+      result = this.node.leaving.work.run(caller, handler)
+    } finally {
+      caller.isRunning = isThenable(result)
+    }
+    if (!caller.isRunning) return result
+    // A handler may never end, so forget the oldest requests once their callers have given up.
+    for (const oldest of this.running) {
+      if (this.isAwaited(oldest)) break
+      this.running.delete(oldest)
+    }
+    this.running.add(request)
+    const answer = Promise.resolve(result)
+    answer.then(end, end)
+    return answer
+  }
+}
+
+function closed(name: string): HearsayError {
+  const text = `This process is leaving, so "${name}" cannot be asked.`
+  return new HearsayError('ERR_CLOSED', text, undefined, false)
 }

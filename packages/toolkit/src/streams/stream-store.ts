@@ -1,8 +1,8 @@
 import { HearsayError } from '../common/errors.ts'
 import { text } from '../common/shapes.ts'
 import type { Feature } from '../node/feature.ts'
-import type { Share } from '../node/load/memory.ts'
 import type { Job } from '../node/lifecycle/running-work.ts'
+import type { Share } from '../node/load/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { Asking } from '../node/requests/requests.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
@@ -53,11 +53,8 @@ export class StreamStore implements Feature {
   private usualBytes = 0
   private lastGeneration = ''
   private readonly jobs = new Map<StreamLog, Job>()
-  /** The functions that reject the calls of `start` which came too late in a shutdown. */
-  private readonly heldBack: ((error: Error) => void)[] = []
   /** How many of the streams that this process started had ended at the latest handover. */
   private endedAtHandOver = 0
-  private hasStopped = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -87,7 +84,7 @@ export class StreamStore implements Feature {
    */
   create(key: string, former: string, keepMs: number, job: Job): StreamLog {
     const { clock, instanceId, keepAlive } = this.node
-    if (this.hasStopped) throw closed()
+    if (this.node.leaving.work.isClosed) throw closed()
     if (!this.hasRoom(key, LOG_BYTES + PRODUCER_BYTES)) {
       throw new HearsayError(
         'ERR_OVERLOAD',
@@ -150,12 +147,6 @@ export class StreamStore implements Feature {
     for (const log of this.logs.values()) this.finish(log, LEFT)
   }
 
-  /** Makes a call of `start` wait until the process leaves, and then rejects it, as for a lock. */
-  holdBack(): Promise<never> {
-    if (this.hasStopped) return Promise.reject(closed())
-    return new Promise((_, reject) => this.heldBack.push(reject))
-  }
-
   async handOver(deadline: number): Promise<void> {
     this.endedAtHandOver = await handOverStreams(this.node, this, deadline)
   }
@@ -171,8 +162,6 @@ export class StreamStore implements Feature {
   }
 
   stop(): void {
-    this.hasStopped = true
-    for (const reject of this.heldBack.splice(0)) reject(closed())
     this.abortAll()
     for (const cancel of this.expiries.values()) cancel()
   }
@@ -254,6 +243,6 @@ export class StreamStore implements Feature {
   }
 }
 
-function closed(): HearsayError {
+export function closed(): HearsayError {
   return new HearsayError('ERR_CLOSED', 'This process is leaving, so it cannot start a stream.')
 }

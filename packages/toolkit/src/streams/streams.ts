@@ -16,7 +16,7 @@ import {
   type WantedStream,
 } from './stream-client.ts'
 import type { StreamLog } from './stream-log.ts'
-import type { StreamStore } from './stream-store.ts'
+import { closed, type StreamStore } from './stream-store.ts'
 import type { Streaming } from './streaming.ts'
 
 export interface StreamsOptions {
@@ -178,8 +178,8 @@ export class NamedStreams<Data> implements Streams<Data> {
     headers: TraceHeaders,
   ): Promise<void> {
     const { work } = this.node.leaving
-    if (!work.admits(work.caller)) await this.store.holdBack()
-    const job = work.begin()
+    if (!work.admits(this.name, work.caller)) await work.holdBack(this.name, closed)
+    const job = work.begin(this.name, work.caller)
     try {
       await this.replace(job, wanted, produce, headers)
     } catch (error) {

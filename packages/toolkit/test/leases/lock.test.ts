@@ -74,6 +74,12 @@ describe('a lock', () => {
     expect(await all[1].cluster.lock('job', () => 1, { ifAvailable: true })).toBe(1)
   })
 
+  it('runs no work for a signal that has already aborted', async () => {
+    const { all } = await deploy(1)
+    const options = { signal: AbortSignal.abort() }
+    expect(await codeOf(all[0].cluster.lock('job', () => 'ran', options))).toBe('ERR_ABORTED')
+  })
+
   it('aborts its holder before another process can acquire it, when the holder is cut off from the cluster', {
     tags: 'slow',
   }, async () => {

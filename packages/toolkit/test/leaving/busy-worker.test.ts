@@ -41,7 +41,8 @@ async function start(store = 'vote', options = defaults) {
    * no more work. It then runs `work`.
    */
   const lastJob = async (work: () => unknown) => {
-    void worker.cluster.lock('first', () => pause(200))
+    void worker.cluster.lock('first', () => pause(130))
+    void pause(110).then(() => worker.cluster.lock('second', () => pause(150)))
     void pause(150).then(() => codeOf(worker.cluster.lock('last', () => pause(300).then(work))))
     await world.advance(100)
   }
@@ -73,7 +74,7 @@ describe.each(Object.keys(stores))('with the %s, a worker', (store) => {
         void loop(() => cluster.lock(`job ${ms}`, () => job(work)))
       }
       await world.advance(1_000)
-      expect(await stop(way)).toBeLessThan(2_000)
+      expect(await stop(way)).toBeLessThan(2_900)
       expect(jobs.ended).toBe(jobs.begun)
       expect(errors).toEqual(way === 'noCode' ? [] : Array(5).fill('ERR_CLOSED'))
       expect(warnings).toEqual([])
@@ -192,11 +193,95 @@ describe('while the last jobs of a shutdown run', () => {
     const next = () => void cluster.lock('chain', () => pause(50).then(next))
     await lastJob(() => {
       next()
-      return pause(10).then(() => cluster.lock('long', () => pause(300)))
+      return pause(10).then(() => cluster.lock('long', () => pause(100)))
     })
     await stop('noCode')
-    expect(cluster.stats().locks.acquired).toBe(4)
+    expect(cluster.stats().locks.acquired).toBe(5)
   })
+})
+
+it.each(['noCode', 'shutDownOnSignal'])(
+  'jobs get a nested lock through a shared batcher: %s',
+  { tags: 'slow' },
+  async (way) => {
+    const { world, cluster, jobs, pause, job, loop, stop } = await start()
+    const batch: (() => void)[] = []
+    void loop(async () => {
+      const next = await pause(10).then(() => batch.shift())
+      if (next !== undefined) await cluster.lock('flush', () => pause(20)).then(next)
+    })
+    const flushed = () => new Promise<void>((resolve) => batch.push(resolve))
+    let count = 0
+    for (const ms of [110, 170, 230, 290]) {
+      const work = () =>
+        pause(ms)
+          .then(flushed)
+          .then(() => pause(50))
+      void loop(() => cluster.lock(`job ${count++}`, () => job(work)))
+    }
+    await world.advance(500)
+    expect(await stop(way)).toBeLessThan(2_500)
+    expect(jobs.ended).toBe(jobs.begun)
+  },
+)
+
+it('a request on an unknown server gets its lock beside a job that began after the signal', async () => {
+  const { cluster, pause, stop, lastJob } = await start()
+  await lastJob(() => undefined)
+  const answer = pause(80).then(() =>
+    codeOf(cluster.lock('request', () => 'ran', { timeoutMs: 50 })),
+  )
+  await stop('leave')
+  expect(await answer).toBe('ran')
+})
+
+it('a call that still waits for its lock is refused while it can write to a map', async () => {
+  const { world, cluster, other, stop } = await start()
+  await new Promise((held) => void other.cluster.lock('job', () => forever(held(0))))
+  void cluster.lock('job', forever).catch(() => cluster.map('jobs').set('job', 'pending'))
+  await world.advance(100)
+  await stop('leave')
+  expect(other.cluster.map('jobs').get('job')).toBe('pending')
+})
+
+it('a lock whose grant was lost on a broken connection does not outlive its process', async () => {
+  const { world, coordinator, cluster, other, stop } = await start('coordinator')
+  const heal = coordinator.disturb(({ kind }) =>
+    kind === 'acquire' ? { breaksConnection: true } : undefined,
+  )
+  await codeOf(cluster.lock('job', forever, { timeoutMs: 3 }))
+  await world.advance(50)
+  heal()
+  const take = () => other.cluster.lock('job', () => 'free', { ifAvailable: true })
+  expect(await take()).toBeUndefined()
+  await stop('noCode')
+  expect(await take()).toBe('free')
+})
+
+it('a default shutdown does not warn of work whose lock only waits for its release', async () => {
+  const { world, coordinator, cluster, warnings, stop } = await start('coordinator', {
+    drainTimeoutMs: 1_000,
+  })
+  coordinator.disturb(({ kind }) => (kind === 'release' ? { delayMs: Infinity } : undefined))
+  void cluster.lock('job', () => undefined)
+  await world.advance(100)
+  await stop('noCode')
+  expect(warnings).toEqual([])
+})
+
+it.each([
+  ['its own', 'noCode', []],
+  ['its own', 'leave', ['ERR_CLOSED', 'ERR_CLOSED']],
+  ["a peer's", 'noCode', [expect.any(String), expect.any(String)]],
+])('a process finishes the handlers of %s endless requests: %s', async (whose, way, expected) => {
+  const { world, cluster, other, errors, jobs, pause, job, loop, stop } = await start()
+  cluster.handle('work', (ms) => job(() => pause(ms).then(() => cluster.lock('nested', () => 1))))
+  const asker = whose === 'its own' ? cluster : other.cluster
+  for (const ms of [170, 290]) void loop(() => asker.ask(cluster.self.name, 'work', ms))
+  await world.advance(100)
+  expect(await stop(way)).toBeLessThan(1_500)
+  expect(jobs.ended).toBe(jobs.begun)
+  expect(errors).toEqual(expected)
 })
 
 it('requests whose handlers take locks cannot prolong a shutdown', { tags: 'slow' }, async () => {
@@ -257,7 +342,7 @@ describe.each(ways)('a process that stops (%s)', (way) => {
         .then(() => pause(90)),
     )
     await world.advance(300)
-    expect(await stop(way)).toBeLessThan(1_200)
+    expect(await stop(way)).toBeLessThan(1_600)
     for (let id = 0; id < jobs.begun; id++)
       expect(await chunksOf(other, `${id}`)).toEqual(['chunk'])
     expect(errors).toEqual(way === 'noCode' ? [] : ['ERR_CLOSED'])

@@ -5,7 +5,7 @@
 import { Expiring } from '../../common/expiring.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
-import type { HeldLease, LeaseRequest } from '../store/lease-store.ts'
+import { type HeldLease, type LeaseRequest, MAX_NAMES } from '../store/lease-store.ts'
 import type { Backend } from './backend.ts'
 
 /**
@@ -56,6 +56,15 @@ export class Grants {
     }
     const byName = new Map(wanted.map((name, index) => [name, leases[index]]))
     return { leases: names.map((name) => byName.get(name)), sentAt }
+  }
+
+  /**
+   * Withdraws the unanswered requests of a stopping process, which makes no further attempt that
+   * would do so. Never rejects, because a lease that cannot be released expires.
+   */
+  async withdrawUnanswered(): Promise<void> {
+    const requests = this.unansweredOf([...this.unanswered.keys()])
+    await this.withdraw(requests.slice(-MAX_NAMES)).catch(() => undefined)
   }
 
   private unansweredOf(names: readonly string[]): LeaseRequest[] {

@@ -73,10 +73,10 @@ export class Leases implements Feature, Holder {
   problem: string | undefined
   /** The number of `acquire` calls that are waiting for the store. */
   acquiring = 0
+  readonly grants: Grants
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly clock: HolderClock
-  private readonly grants: Grants
   private readonly writes: SharedWrites
   private readonly holdings = new Set<Holding>()
   /**

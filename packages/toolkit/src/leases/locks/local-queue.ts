@@ -39,10 +39,10 @@ export interface LockHost {
 export class LocalQueue {
   readonly name: string
   readonly waiting = new Queue<PlacedCall>()
-  isHeld = false
   private readonly host: LockHost
   private readonly order: LockOrder
   private request: LockRequest | undefined
+  private isHeld = false
 
   constructor(name: string, host: LockHost, order: LockOrder) {
     this.name = name

@@ -64,6 +64,8 @@ export interface LockOrder {
   leave?(name: string): void
   /** Called when no call in this process holds or waits for the lock any more. */
   unused?(name: string): void
+  /** Called last in a shutdown. Releases what the store may have granted to failed requests. */
+  withdrawUnanswered?(): Promise<void>
 }
 
 export function leaseNameOf(lock: string): string {

@@ -2,16 +2,17 @@ import { withInherited } from '@hearsay/memberlist/internal'
 import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
+import { within } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
 import { listNames } from '../../node/health.ts'
-import type { Caller, Job } from '../../node/lifecycle/running-work.ts'
-import { ATTEMPT_MS } from '../store/attempt.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
+import type { Job, JobCall } from '../../node/lifecycle/running-work.ts'
 import { tooManyCalls, WaitBudget } from '../../node/load/wait-budget.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Holding } from '../holder/holding.ts'
 import { checkRoom, type Leases } from '../holder/leases.ts'
+import { ATTEMPT_MS } from '../store/attempt.ts'
 import type { Lease } from '../store/lease-store.ts'
 import { LocalQueue, type LockHost } from './local-queue.ts'
 import type { LockOrder } from './lock-request.ts'
@@ -45,14 +46,9 @@ export interface LockStats {
   readonly lost: number
 }
 
-interface WaitingCall {
-  readonly name: string
-  readonly caller: Caller | undefined
-  reject(error: Error): void
-}
-
 /** A granted lock, and the job as which a shutdown waits for it. */
 interface Turn {
+  readonly queue: LocalQueue
   readonly holding: Holding
   readonly job: Job
 }
@@ -77,15 +73,16 @@ export class Locks implements Feature {
   private readonly host: LockHost
   /** The locks that calls of this process hold or wait for. */
   private readonly byName = new Map<string, LocalQueue>()
-  private readonly waitingCalls = new Set<WaitingCall>()
+  private readonly waitingCalls = new Set<JobCall>()
   /**
    * The waiting calls that can still get their lock, each with the function that takes it out of
    * its queue. The other waiting calls are held back, because the process takes no new work.
    */
-  private readonly queued = new Map<WaitingCall, () => void>()
+  private readonly queued = new Map<JobCall, () => void>()
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
   private readonly warnings = new WarningInterval()
-  private hasStopped = false
+  /** The locks whose work is running. */
+  private readonly working = new Set<string>()
 
   constructor(node: ClusterNode, joining: Joining, leases: Leases, order: LockOrder) {
     this.node = node
@@ -109,21 +106,22 @@ export class Locks implements Feature {
     given: LockOptions = {},
     calledAt = this.node.clock.now(),
   ): Promise<Awaited<Result> | undefined> {
-    const { node, counts, byName } = this
+    const { node, counts } = this
     const options = withInherited(given, ['signal', 'timeoutMs', 'ifAvailable'])
     checkFunction(work, 'The work of a lock')
     this.check(name, options)
-    const queue = byName.get(name) ?? new LocalQueue(name, this.host, this.order)
-    if (options.ifAvailable === true && queue.isTaken) return undefined
-    const turn = await this.acquire(queue, options, calledAt)
+    if (this.isUnavailable(name, options)) return undefined
+    const turn = await this.acquire(name, options, calledAt)
     if (turn === undefined) return undefined
     counts.held++
+    this.working.add(name)
     try {
       const result = await this.run(name, work, turn)
       if (result !== NOT_BEGUN) return result
     } finally {
       turn.job.isRunning = false
-      await node.keepAlive.during(queue.release(turn.holding))
+      this.working.delete(name)
+      await node.keepAlive.during(turn.queue.release(turn.holding))
       counts.held--
       node.leaving.work.end(turn.job)
     }
@@ -158,38 +156,37 @@ export class Locks implements Feature {
    * Waits for the requests that are still in flight. The store may grant one although its call is
    * held back, and that lock would stay taken for a whole lease unless this process releases it.
    */
-  completeWork(deadline: number): Promise<unknown> {
+  async completeWork(deadline: number): Promise<void> {
     const { clock, leaving } = this.node
-    return leaving.until(() => this.byName.size === 0, Math.min(deadline, clock.now() + ATTEMPT_MS))
-  }
-
-  /**
-   * Rejects the calls that were held back. An earlier rejection could end the process while other
-   * work was still running, or make a worker fail one job after another.
-   */
-  stop(): void {
-    this.hasStopped = true
-    for (const call of this.waitingCalls) call.reject(closed())
+    const endsAt = Math.min(deadline, clock.now() + ATTEMPT_MS)
+    if (!(await leaving.until(() => this.byName.size === 0, endsAt))) return
+    await within(clock, endsAt - clock.now(), Promise.resolve(this.order.withdrawUnanswered?.()))
   }
 
   /** Names the work that a default shutdown cuts off. Other shutdowns warn as they abort it. */
   exit(): undefined {
     const { leaving } = this.node
-    const held = [...this.byName.values()].filter(({ isHeld }) => isHeld)
-    if (!leaving.work.exitsUnannounced || this.counts.held === 0) return
-    const names = listNames(held.map(({ name }) => JSON.stringify(name)))
+    if (!leaving.work.exitsUnannounced || this.working.size === 0) return
+    const names = listNames(Array.from(this.working, (name) => JSON.stringify(name)))
     leaving.warn(
       `The shutdown cuts off the work of these locks: ${names}. Raise \`drainTimeoutMs\` if it needs longer.`,
     )
   }
 
   private holdBackNewWork(): void {
+    const { work } = this.node.leaving
     for (const call of this.queued.keys()) {
-      if (!this.node.leaving.work.admits(call.caller)) this.withdraw(call)
+      if (work.admits(call.name, call.caller)) continue
+      this.withdraw(call)
+      work.heldBack.add(call)
     }
   }
 
-  private withdraw(call: WaitingCall): void {
+  private isUnavailable(name: string, { ifAvailable }: LockOptions): boolean {
+    return ifAvailable === true && this.byName.get(name)?.isTaken === true
+  }
+
+  private withdraw(call: JobCall): void {
     this.queued.get(call)?.()
     this.queued.delete(call)
   }
@@ -232,54 +229,57 @@ export class Locks implements Feature {
   private check(name: string, options: LockOptions): void {
     checkName(name)
     checkOptionsOf('lock', options, 'signal', 'timeoutMs', 'ifAvailable')
-    if (this.hasStopped) throw closed()
+    if (this.node.leaving.work.isClosed) throw closed()
     if (options.signal?.aborted) throw aborted(name, options.signal)
     if (!this.byName.has(name)) checkRoom(this.byName.size, 'different locks')
   }
 
   /** @throws HearsayError ERR_OVERLOAD, synchronously, if too many calls are waiting */
-  private acquire(
-    queue: LocalQueue,
-    options: LockOptions,
-    calledAt: number,
-  ): Promise<Turn | undefined> {
+  private acquire(name: string, options: LockOptions, calledAt: number): Promise<Turn | undefined> {
     const { clock, keepAlive } = this.node
     const { work } = this.node.leaving
-    const { name } = queue
     const { signal, timeoutMs } = options
-    const wait = this.budget.begin(name, queue.isTaken ? 0 : REQUEST_BYTES)
+    const wait = this.budget.begin(
+      name,
+      this.byName.get(name)?.isTaken === true ? 0 : REQUEST_BYTES,
+    )
     if (wait === undefined) throw tooManyCalls(`the lock "${name}"`)
     keepAlive.began()
     return new Promise((resolve, reject) => {
       const end = (): void => {
         wait.end()
         this.waitingCalls.delete(call)
+        this.queued.delete(call)
+        work.heldBack.delete(call)
         keepAlive.finished()
       }
-      const settle = (holding: Holding | undefined): void => {
-        this.queued.delete(call)
-        end()
-        resolve(holding && { holding, job: work.begin() })
+      const resume = (): void => {
+        const queue = this.byName.get(name) ?? new LocalQueue(name, this.host, this.order)
+        const settle = (holding: Holding | undefined): void => {
+          end()
+          resolve(holding && { queue, holding, job: work.begin(name, call.caller) })
+        }
+        this.byName.set(name, queue)
+        if (this.isUnavailable(name, options)) settle(undefined)
+        else this.queued.set(call, queue.add({ ifAvailable, calledAt: askedAt, settle }))
       }
       const giveUp = (error: Error): void => {
         this.withdraw(call)
         end()
         reject(error)
       }
-      const call = { name, caller: work.caller, reject: giveUp }
+      const call = { name, caller: work.caller, resume, refuse: () => giveUp(closed()) }
       const ifAvailable = options.ifAvailable === true
       const askedAt = clock.now()
-      if (work.admits(call.caller)) {
-        this.byName.set(name, queue)
-        this.queued.set(call, queue.add({ ifAvailable, calledAt: askedAt, settle }))
-      }
       this.waitingCalls.add(call)
+      if (work.admits(name, call.caller)) resume()
+      else work.heldBack.add(call)
       if (signal !== undefined) wait.watch(signal, () => giveUp(aborted(name, signal)))
       if (timeoutMs === undefined) return
       const check = (): void => {
         const leftMs = this.leftMs(calledAt, timeoutMs)
         if (this.joining.heldMs(calledAt) > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
-        else if (this.queued.has(call)) giveUp(this.late(name, timeoutMs, queue.problem))
+        else if (this.queued.has(call)) giveUp(this.late(name, timeoutMs))
         else if (!work.exitsUnannounced) giveUp(closed())
       }
       wait.limit(Math.max(0, timeoutMs - Math.floor(askedAt - calledAt)), check)
@@ -290,7 +290,11 @@ export class Locks implements Feature {
     return calledAt + this.joining.heldMs(calledAt) + timeoutMs - this.node.clock.now()
   }
 
-  private late(name: string, timeoutMs: number, problem?: string): HearsayError {
+  private late(
+    name: string,
+    timeoutMs: number,
+    problem = this.byName.get(name)?.problem,
+  ): HearsayError {
     const why = problem ?? this.order.problem ?? 'Another call holds it.'
     const text = `The lock "${name}" was not acquired within ${timeoutMs} ms. ${why}`
     return new HearsayError('ERR_TIMEOUT', text)

@@ -96,6 +96,10 @@ export class PolledLocks implements LockOrder {
     if (places.isUnused) this.byName.delete(name)
   }
 
+  withdrawUnanswered(): Promise<void> {
+    return this.leases.grants.withdrawUnanswered()
+  }
+
   async acquire(request: LockRequest): Promise<Holding | undefined> {
     const { node, backend, peers } = this
     const places = this.placesOf(request.name)

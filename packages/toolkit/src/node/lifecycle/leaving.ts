@@ -38,7 +38,7 @@ export class Leaving {
 
   constructor(clock: Clock, logger: Logger) {
     this.idle = new Condition(clock)
-    this.work = new RunningWork(this.idle)
+    this.work = new RunningWork(clock, this.idle)
     this.clock = clock
     this.logger = logger
   }

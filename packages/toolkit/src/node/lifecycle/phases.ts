@@ -126,6 +126,7 @@ export const phases: readonly (readonly [Step, readonly Cause[]])[] = [
   [waitForAbandoned, ['unhandled']],
   [finishJobs, ENDS],
   [completeWork, ENDS],
+  [refuseNewWork, LEAVES],
   [close, LEAVES],
   [afterLeave, ['planned']],
 ]
@@ -259,16 +260,38 @@ async function waitForAbandoned({ node, shutdown }: Run): Promise<void> {
   node.keepAlive.began()
 }
 
-/** Takes no new work, and waits for the locks and streams that have begun during the shutdown. */
-async function finishJobs({ node, deadline }: Run): Promise<void> {
+/**
+ * Takes no new work, and waits for the locks, streams and handlers that have begun during the
+ * shutdown. Handlers come second because a job may ask one, and they may leave further jobs behind.
+ */
+async function finishJobs({ node, graceMs, deadline }: Run): Promise<void> {
   const { work } = node.leaving
+  const haveEnded = (): boolean => {
+    work.relieveStall()
+    return !work.hasJobs
+  }
   work.restrict('finishing')
-  await node.leaving.until(() => !work.hasJobs, deadline)
+  await node.leaving.until(() => haveEnded() || work.onlyServesHandlers, deadline)
+  const handlersEnd = node.leaving.deadlineIn(graceMs)
+  await node.callAll(graceMs, (each) => each.finishHandlers?.(handlersEnd))
+  await node.leaving.until(haveEnded, deadline)
   work.restrict('finished')
 }
 
 function completeWork({ node, totalMs, deadline }: Run): Promise<void> {
   return node.callAll(totalMs, (each) => each.completeWork?.(deadline))
+}
+
+/**
+ * Rejects the calls that were held back. An earlier rejection could end the process while other
+ * work was still running. The application gets a turn in which it can still use the cluster, for
+ * example to put its job back.
+ */
+function refuseNewWork({ node }: Run): Promise<void> | undefined {
+  const { work } = node.leaving
+  const hasCalls = work.heldBack.size > 0
+  work.close()
+  return hasCalls ? nextTurn(node.clock) : undefined
 }
 
 function close({ node }: Run): Promise<void> {

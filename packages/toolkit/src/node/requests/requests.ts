@@ -86,6 +86,8 @@ export interface HandlerOptions {
    * immediately, and has to apply any limits itself.
    */
   readonly isSliced?: boolean
+  /** If this returns false, the member's request is answered as if there were no handler. */
+  readonly serves?: (member: string) => boolean
 }
 
 interface Registration {
@@ -128,6 +130,7 @@ export class Requests {
       return threw(error)
     }
     const responder: Responder = (request, context) => {
+      if (options?.serves?.(context.from) === false) return NO_HANDLER
       try {
         const data = decodeOne(request)
         if (!accepts(data)) return this.refuse()
