@@ -1,8 +1,18 @@
-import { Dirent, mkdirSync, promises, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  Dirent,
+  mkdirSync,
+  promises,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join, resolve } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { linkAll } from '../../src/storage/folders.ts'
 import { openStorageWithProgress as open } from '../../src/storage/open-storage.ts'
 import { batchOf, contents, temporaryDirectory } from './contents.ts'
 
@@ -70,4 +80,9 @@ test('A storage does not take synced files for missing if it cannot examine them
   syncBuiltinESMExports()
   await using storage = await open(directory)
   expect(await contents(storage)).toEqual(KEYS)
+})
+
+test('Preserving the files of a storage takes no room for copies', async () => {
+  await linkAll(entries, join(directory, 'preserved'))
+  expect(statSync(join(entries, 'CURRENT')).nlink).toBe(2)
 })
