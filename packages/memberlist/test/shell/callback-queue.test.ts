@@ -1,8 +1,9 @@
 import { setImmediate as turn } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { CallbackQueue } from '../../src/shell/events/callback-queue.ts'
 import { Events } from '../../src/shell/events/emitter.ts'
 import { codeOf, link, linkedMember, patient } from './linked-members.ts'
+import { VirtualCluster } from './virtual-cluster.ts'
 
 function setUp() {
   const time = { ms: 0, calls: 0, now: () => time.ms }
@@ -234,6 +235,18 @@ describe('a member with slow callbacks', () => {
     take('b')
     await release()
     expect(senders).toEqual(['a:', 'b:', 'b:new'])
+  })
+
+  it('does not time out a stream whose message waits for the listeners', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', { tcpTimeoutMs: 10_000 })
+    const b = await cluster.start('b', { tcpTimeoutMs: 100 })
+    const { callbacks } = b.internal.unfinished
+    vi.spyOn(callbacks, 'isFree', 'get').mockReturnValue(false)
+    callbacks.passed = () => new Promise((resolve) => setTimeout(resolve, 300))
+    await cluster.finish(a.sendReliable(b.bound, 'x'))
+    await cluster.elapse(300)
+    expect(b.stats().streams.failed).toBe(0)
   })
 
   it('delivers the waiting messages before it has left', async () => {

@@ -26,7 +26,10 @@ export async function linkedMember(name, options = {}) {
   )
   onTestFinished(() => list.shutdown())
   const links = await MemberLinks.open(list, { port: 0 })
-  return { list, links, compute: (ms) => void (computedMs += ms) }
+  const compute = (ms) => {
+    computedMs += ms
+  }
+  return { list, links, compute }
 }
 
 /** Joins two members, and opens their link. */

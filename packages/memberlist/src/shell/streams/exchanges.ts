@@ -1,7 +1,7 @@
 import type { PeerEntry, StateEncoder, StreamRequest } from '../../core/index.ts'
 import { channels } from '../../diagnostics.ts'
 import { MemberlistError, overloaded } from '../../errors.ts'
-import { limits } from '../../limits.ts'
+import { LONGEST_TIMEOUT_MS, limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint, StreamConnection } from '../../transport/transport.ts'
@@ -321,8 +321,12 @@ export class Exchanges {
       const { isFree } = unfinished.callbacks
       const payload = copyBytes(bytes, start, end)
       engine.userMessage(clock.now(), payload, remote.host, remote.port, message.sender)
+      if (isFree) return
       // Closing the stream confirms the message, which must not happen before the listeners run.
-      if (!isFree) await unfinished.callbacks.passed()
+      // That delay is our own, so it does not count against the stream's deadline.
+      stream.deadline(LONGEST_TIMEOUT_MS)
+      await unfinished.callbacks.passed()
+      stream.deadline(this.settings.tcpTimeoutMs)
       return
     }
     if (message.type === PING) {
