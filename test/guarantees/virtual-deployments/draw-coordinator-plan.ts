@@ -9,9 +9,10 @@ import { coordinatorFaults } from './coordinator-faults.ts'
 import { faults } from './faults.ts'
 import { withHostEpisodes } from './host-episodes.ts'
 import type { Episode, Plan } from './plan.ts'
+import { withWorkerEpisode } from './worker-episode.ts'
 
 export function drawCoordinatorPlan(seed: number): Plan {
-  return withHostEpisodes(seed, drawMix(seed), true)
+  return withWorkerEpisode(seed, withHostEpisodes(seed, drawMix(seed), true))
 }
 
 /** Every plan has a coordinator. Every third begins on the peers, and a deploy switches it on. */

@@ -5,6 +5,7 @@ import { faults } from './faults.ts'
 import { withHostEpisodes } from './host-episodes.ts'
 import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
 import { stalls } from './stalls.ts'
+import { withWorkerEpisode } from './worker-episode.ts'
 
 /** Every so many seeds have 30 processes. One of them costs as much as 30 others. */
 const LARGE_EVERY = 100
@@ -41,7 +42,7 @@ export function drawPlan(seed: number): Plan {
   const draws = new Generator(seed, 'plan')
   const plan = drawMix(seed, draws)
   if (seed % 10 === 5) return { ...plan, ...draws.pick(themes)(draws) }
-  return withHostEpisodes(seed, plan, plan.hasCoordinator)
+  return withWorkerEpisode(seed, withHostEpisodes(seed, plan, plan.hasCoordinator))
 }
 
 function drawMix(seed: number, draws: Generator): Plan {

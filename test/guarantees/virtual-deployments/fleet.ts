@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { Generator } from '@hearsay/virtual'
 import type { Cluster } from '../../../packages/toolkit/src/index.ts'
+import type { Cause } from '../../../packages/toolkit/src/node/lifecycle/phases.ts'
 import { Deployment, type Heal } from '../../../packages/toolkit/src/testing/deployment.ts'
 import type { VirtualCoordinator } from '../../../packages/toolkit/src/testing/virtual-coordinator.ts'
 import type { VirtualProcess } from '../../../packages/toolkit/src/testing/virtual-process.ts'
@@ -48,6 +49,8 @@ export interface Replica {
   /** After `process.exit()`, its listeners and threads run until then. */
   exitedAt: number
   endedInFault: boolean
+  /** How the application ends its process in a deploy. */
+  stop: () => Promise<void>
 }
 
 interface Events {
@@ -72,6 +75,8 @@ interface Events {
   exiting: [replica: Replica]
   /** It has just written bulk data to a map. */
   wroteBulk: [replica: Replica]
+  /** Busy workers begin, and will stop in these ways. Without any, their load ends. */
+  workers: [stops?: readonly Cause[]]
   /** These have just crashed or left together. */
   ended: [replicas: readonly Replica[]]
   /** These are out of service, and their singletons have to move within the time. */
@@ -237,6 +242,7 @@ export class Fleet extends EventEmitter<Events> {
       endedAt: Infinity,
       exitedAt: Infinity,
       endedInFault: false,
+      stop: () => process.stop(),
     }
     this.replicas.push(replica)
     this.emit('started', replica)
@@ -269,7 +275,7 @@ export class Fleet extends EventEmitter<Events> {
     replica.leavingSince = this.now
     const staying = this.replicas.filter((each) => isReady(each) || isRecentCrash(each, this))
     this.fewestReady = Math.min(this.fewestReady, staying.length)
-    await process.stop()
+    await replica.stop()
     this.end(replica, 'left')
     this.log(replica.id, 'HAS LEFT')
     this.emit('ended', [replica])

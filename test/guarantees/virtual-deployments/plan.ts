@@ -1,3 +1,5 @@
+import type { Cause } from '../../../packages/toolkit/src/node/lifecycle/phases.ts'
+
 export const DEFAULT_LEASE_MS = 6_000
 
 /** A change of the deployment and faults, which overlap. Afterwards the cluster must recover. */
@@ -6,6 +8,8 @@ export interface Episode {
   readonly faults: readonly string[]
   /** One of `situations.ts`, for a pinned plan. */
   readonly situation?: string
+  /** Busy workers replace the usual load, and their processes stop in these ways in turn. */
+  readonly workerStops?: readonly Cause[]
 }
 
 /** What a seed decides before anything runs. */

@@ -4,6 +4,7 @@ import { changes, coldStart, coordinatorChanges, hostChanges } from './changes.t
 import { checkers } from './checkers/all.ts'
 import { bulk } from './checkers/bulk.ts'
 import type { Checker } from './checkers/checker.ts'
+import { worker } from './checkers/worker.ts'
 import { drawPlan } from './draw-plan.ts'
 import { Excuses } from './excuses.ts'
 import { injectFault } from './faults.ts'
@@ -19,6 +20,9 @@ const CONVERGE_MS = 100_000
 const CALM_MS = 15_000
 /** A run that takes longer waits for a call that never settles. */
 const LONGEST_RUN_MS = 1_500_000
+
+/** `bulk` and `worker` need plans that are made for them. */
+const allCheckers: typeof checkers = { ...checkers, bulk, worker }
 
 export interface Outcome {
   /** The first violation that each checker found. */
@@ -46,7 +50,7 @@ class Run {
     fleet.log('', `seed ${seed}: ${JSON.stringify(plan)}`)
     for (const name of plan.checkers) {
       const fail = (text: string): void => this.fail(name, text)
-      const create = name === 'bulk' ? bulk : checkers[name]
+      const create = allCheckers[name]
       const checker = create({ fleet, excuses, fail, draws: new Generator(seed, name) })
       fleet.on('running', (replica) => checker.attach?.(replica))
       this.checkers.set(name, checker)
@@ -94,10 +98,11 @@ class Run {
 
   private async play(episode: Episode): Promise<void> {
     const { fleet } = this
-    const { change, faults, situation } = episode
+    const { change, faults, situation, workerStops } = episode
     const { world, draws } = fleet
     fleet.episode = episode
-    fleet.isUnderLoad = true
+    fleet.isUnderLoad = workerStops === undefined
+    fleet.emit('workers', workerStops)
     await world.advance(draws.between(1_000, 3_000))
     fleet.log('', `EPISODE ${JSON.stringify(episode)}`)
     const parts = faults.map((fault) => () => injectFault(fleet, fault))
@@ -117,6 +122,7 @@ class Run {
     const { fleet } = this
     await fleet.world.advance(AFTERMATH_MS)
     fleet.isUnderLoad = false
+    fleet.emit('workers')
     await fleet.world.advance(Math.max(0, fleet.quietAt - fleet.now))
     const limitMs = CONVERGE_MS + 3 * fleet.extraLeaseMs
     const deadline = fleet.now + limitMs
