@@ -184,11 +184,9 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       episodes: [{ change: 'rolling deploy', faults: [] }],
     },
     writeLostWithSide: {
-      seed: 28,
-      size: 4,
-      most: 5,
-      checkers: ['maps', 'health'],
-      episodes: [{ change: 'rolling deploy', faults: ['split'] }],
+      seed: 1,
+      checkers: ['maps'],
+      episodes: [{ situation: 'one side of a split ends', faults: [] }],
     },
     limitOnWakingTogether: {
       seed: 73,

@@ -6,6 +6,7 @@ import { stepTogether } from './stalls.ts'
 export const situations: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'holder blocks through a recovery': blockThroughRecovery,
   'waiter misses writes in long steps': missWritesInSteps,
+  'one side of a split ends': endSideOfSplit,
 }
 
 /** The plan begins with one process, which therefore runs the singleton, and has a lease of 30 s. */
@@ -34,4 +35,14 @@ async function missWritesInSteps(fleet: Fleet): Promise<void> {
     await cluster.lock('stock', () => cluster.map('stock').set('countedAt', fleet.now))
     await fleet.world.advance(2_000)
   }
+}
+
+/** The plan has three processes. Two of them confirm each other's writes, and stop before the heal. */
+async function endSideOfSplit(fleet: Fleet): Promise<void> {
+  const [survivor, ...side] = fleet.running
+  fleet.troubles.push({ kind: 'other', victims: [survivor] })
+  const heal = fleet.cut((...ends) => ends.includes(survivor.process))
+  await fleet.world.advance(30_000)
+  await Promise.all(side.map((each) => fleet.stop(each)))
+  heal()
 }
