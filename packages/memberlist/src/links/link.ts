@@ -13,8 +13,6 @@ export const PROBE_ID = 0
 const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
 const PROBE = encodeFrame({ ...EMPTY, type: 'request', handler: '', key: undefined, timeoutMs: 0 })
 const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-handler' })
-/** A new link sends up to this many probes in a row, since its processes are often still busy. */
-const OPENING_PROBES = 4
 /** The frames that wait for the link's window. All others steer the link, and are written at once. */
 const QUEUED = new Set<OutgoingFrame['type']>(['request', 'response', 'cancel'])
 
@@ -298,15 +296,6 @@ export class Link {
     if (this.probesAnswered !== this.probesSent) return
     this.window.timed(now - this.probedAt)
     this.speedTest.timed(now, now - this.probedAt)
-    if (this.probesSent < OPENING_PROBES) this.probeForSpeedTest(now)
-  }
-
-  /**
-   * Looks for the quick round trip that starts a speed test. A starting process is slow in the
-   * handshake, so a new link may only seem to be distant.
-   */
-  probeForSpeedTest(now: number): void {
-    if (this.window.isNear ? this.speedTest.isDue(now) : !this.hasLasted) this.probe(now)
   }
 
   /**

@@ -14,6 +14,7 @@ import {
 import { LinkLiveness } from './liveness.ts'
 import { Reassembly } from './reassembly.ts'
 import { LinkRequests, type RequestEffects } from './requests/requests.ts'
+import { SpeedTestQueue } from './speed-test-queue.ts'
 import type { SubscriberEffects } from './topics/subscriber.ts'
 import type { Publication } from './topics/topic.ts'
 import { LinkTopics } from './topics/topics.ts'
@@ -92,6 +93,7 @@ export class Links {
   readonly requests: LinkRequests
   readonly connector: Connector
   private readonly reassembly: Reassembly
+  private readonly speedTests = new SpeedTestQueue()
   private readonly limits: LinkLimits
   private readonly alarm: Alarm
   private readonly effects: LinkEffects
@@ -117,6 +119,7 @@ export class Links {
           this.requests.closed(link)
           if (this.connector.isLeaving) this.requests.lost(link.peer)
           this.reassembly.closed(now, link)
+          this.speedTests.closed(link)
           effects.unlinked?.(link.peer.name)
         },
         exited: ({ name }, instanceId) => effects.exited?.(name, instanceId),
@@ -372,7 +375,7 @@ export class Links {
   }
 
   private watchWindow(now: number, link: Link): void {
-    link.probeForSpeedTest(now)
+    this.speedTests.offer(now, link)
     if (link.window.blockedInMs(now, link.lanes.hasMessages) > 0) return
     // Another link may be filling a line that the two share, which would explain the silence too.
     for (const other of this.connector.peers.values()) if (other.link?.isSlow) return
@@ -403,6 +406,7 @@ export class Links {
     if (type === 'request') link.answerProbe(now)
     else {
       link.probeAnswered(now)
+      this.speedTests.probeAnswered(now, link)
       this.confirmed(now, link)
       this.topics.subscriber.announce(now, link)
       this.topics.confirmations.settle(now)
@@ -422,7 +426,7 @@ export class Links {
     if (link.version >= 6) link.sendResume()
     this.requests.opened(now, link)
     link.speedTest.timed(now, link.window.roundTripMs)
-    link.probeForSpeedTest(now)
+    this.speedTests.offer(now, link)
     // If the peer has restarted, notify the application that it may have missed messages. This
     // comes last, because the application's listener may send on this link.
     const { peer, instanceId } = link

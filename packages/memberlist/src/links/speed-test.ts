@@ -46,6 +46,10 @@ export class SpeedTest {
     this.link = link
   }
 
+  get isRunning(): boolean {
+    return this.state.name === 'running'
+  }
+
   /** Whether the next quick round trip will start an attempt. */
   isDue(now: number): boolean {
     const { state } = this
