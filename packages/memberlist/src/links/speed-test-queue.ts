@@ -1,7 +1,7 @@
 import type { Link } from './link.ts'
 
 const LINKS_AT_ONCE = 4
-const OPENING_PROBES = 4
+const OPENING_PROBES = 3
 /** A link whose peer has not answered for this long gives up its turn. */
 const TURN_MS = 100
 
