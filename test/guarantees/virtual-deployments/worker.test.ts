@@ -45,7 +45,16 @@ describe('the checker of busy workers', () => {
     vi.spyOn(Backend.prototype, 'release').mockImplementation(async function (lease) {
       if (this.node.phase !== 'leaving') await release.call(this, lease)
     })
-    expect(await violationsOf('handled')).toMatch(/has left the lock ".*" taken/)
+    expect(await violationsOf('handled')).toMatch(/has left the lock ".*" taken at the coordinator/)
+  })
+
+  it('fails if the successor cannot get the locks of a process that has stopped', async () => {
+    const { lock } = Locks.prototype
+    vi.spyOn(Locks.prototype, 'lock').mockImplementation(function (name, ...rest) {
+      const isInherited = name.startsWith('shard') && !name.includes(this.node.self.name)
+      return isInherited ? new Promise(() => undefined) : lock.call(this, name, ...rest)
+    })
+    expect(await violationsOf('handled')).toMatch(/taken for over 1000 ms/)
   })
 
   it('fails if a handover waits for a moment without any lock', async () => {

@@ -66,6 +66,14 @@ export class MemoryStore {
     return [...this.rows.values()].some((row) => row.token === token && row.expiresAt > now)
   }
 
+  leasesOf(instanceId: string): string[] {
+    const { now } = this.clock
+    // The row of a claim has no token.
+    return [...this.rows].flatMap(([name, { holder, token, expiresAt }]) =>
+      token > 0n && expiresAt > now && holder?.startsWith(instanceId) === true ? name : [],
+    )
+  }
+
   /** Registers the process's address, and returns all registered addresses. */
   register(process: object, address: string): string[] {
     const { now } = this.clock

@@ -82,6 +82,11 @@ export class VirtualCoordinator implements Coordinator {
     return [...this.stores.values()].some((store) => store.isHeld(token))
   }
 
+  /** The names of the valid leases that were granted to this process, whether or not it knows. */
+  leasesOf(instanceId: string): string[] {
+    return [...this.stores.values()].flatMap((store) => store.leasesOf(instanceId))
+  }
+
   restore(): void {
     this.cuts.clear()
     this.disturbances.clear()

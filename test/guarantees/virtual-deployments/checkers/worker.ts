@@ -3,7 +3,6 @@ import type { Cause } from '../../../../packages/toolkit/src/node/lifecycle/phas
 import { isAlive, isReady, type Replica } from '../fleet.ts'
 import { stops } from '../stops.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
-import { longestWaitMs } from './waits.ts'
 
 const SHARED_LOCK = 'queue'
 /** Loops with a lock of their own. Their jobs overlap, so that the process always holds a lock. */
@@ -107,7 +106,14 @@ class Worker {
       (successor ? 0 : SEARCH_MS)
     fleet.log(this.replica.id, `took ${tookMs} of ${Math.round(limitMs)} ms to stop`)
     if (tookMs > limitMs) this.fail(`took ${tookMs} ms to stop`)
-    if (successor === undefined) return
+    // A request that is still on its way may take a lease after the process has ended.
+    fleet.world.after(fleet.plan.roundTripMs + 1, () => {
+      const names = fleet.coordinator.leasesOf(this.replica.process.node.instanceId)
+      for (const name of names) this.fail(`has left the lock "${name}" taken at the coordinator`)
+    })
+    // After a switch to the coordinator, newcomers also ask the peers while they copy old claims.
+    // That can delay even a free lock, so only the coordinator's records are evidence then.
+    if (successor === undefined || (fleet.usesCoordinator && !fleet.plan.hasCoordinator)) return
     for (const name of this.ownLocks) this.checkFree(name, successor)
     this.checkFree(SHARED_LOCK, successor)
   }
@@ -117,8 +123,7 @@ class Worker {
     const { context, shared } = this
     const { fleet } = context
     const since = fleet.now
-    // The shared lock also depends on the waiters that stay, so it gets the limit of any free lock.
-    const limitMs = name === SHARED_LOCK ? longestWaitMs(fleet, successor) : this.limitMs(FREE)
+    const limitMs = this.limitMs(FREE)
     if (name !== SHARED_LOCK) {
       successor.cluster
         .lock(name, () => shared.usedAt.set(name, fleet.now))
@@ -152,8 +157,8 @@ class Worker {
       shared.holders.set(name, replica)
       try {
         await this.step()
-        if (context.draws.chance(0.3))
-          await replica.cluster.lock(`row of ${name}`, () => this.step())
+        const isNested = context.draws.chance(0.3)
+        if (isNested) await replica.cluster.lock(`row of ${name}`, () => this.step())
         else if (context.draws.chance(0.3)) await this.ask()
         signal.throwIfAborted()
       } finally {
