@@ -168,6 +168,16 @@ describe('while the last jobs of a shutdown run', () => {
     expect(steps).toEqual(expected)
   })
 
+  it('a nested call that is already waiting keeps its place', async () => {
+    const { cluster, other, pause, stop, lastJob } = await start()
+    void other.cluster.lock('nested', () => pause(300))
+    const nested = () => cluster.lock('nested', () => 'ran', { timeoutMs: 200 })
+    const answer = pause(150).then(() => codeOf(cluster.lock('outer', nested)))
+    await lastJob(() => undefined)
+    await stop('leave')
+    expect(await answer).toBe('ran')
+  })
+
   it('a handler that one of them asks still gets a lock', async () => {
     const { cluster, stop, lastJob } = await start()
     cluster.handle('book', () => cluster.lock('nested', () => 'booked'))
