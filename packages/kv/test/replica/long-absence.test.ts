@@ -42,7 +42,8 @@ function answerAsOlderRelease(node) {
   const send = node.send.bind(node)
   node.send = (member, bytes, token) => {
     const { message } = decodeMessage(bytes)
-    const older = { ...message, evidence: undefined, copied: undefined, unfinished: undefined }
+    const older = { ...message }
+    for (const field of ['evidence', 'copied', 'unfinished', 'awaited']) older[field] = undefined
     send(member, encodeMessage(older), token)
   }
 }

@@ -4,9 +4,9 @@ import { CopySources } from '../../src/replica/copy-sources.ts'
 /** The source goes away before its only leaf is done, and our other peer had not finished either. */
 function lose(leafSumAtOffer) {
   let leafSum = leafSumAtOffer
-  const sources = new CopySources({ entries: { leafSum: () => leafSum } }, () => 0)
+  const sources = new CopySources({ entries: { leafSum: () => leafSum } }, {}, () => 0)
   const [source, peer] = ['source', 'peer'].map((name) => ({ name, sum: 1, isCopied: false }))
-  sources.offered(source, { originId: 's', history: undefined, leaves: new Map([[7, 2]]) })
+  sources.offered(source, { originId: 's', history: undefined, leaves: new Map([[7, 2]]) }, 0)
   leafSum = 1
   sources.interrupted(source)
   sources.caughtUp(peer, { unfinished: ['source'] })
