@@ -54,7 +54,7 @@ for (const { group, name, files } of findSuites()) {
   )
 }
 const isPrompt = ({ name }) => /^(busy-hosts|interop)\b/.test(name)
-const isAlone = ({ name }) => /^(chaos|kubernetes|objects|runbook)\b/.test(name)
+const isAlone = ({ name }) => /^(chaos|kubernetes|objects|runbook|workers-slow)\b/.test(name)
 /** These start first, so that the others do not end long before them. */
 const isLong = ({ name }) =>
   /^(coordinators|image|integrations|load|real-hosts|upgrade)\b/.test(name)
