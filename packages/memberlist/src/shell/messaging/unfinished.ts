@@ -11,7 +11,7 @@ interface Generation {
  * Tracks work in progress, so that a graceful stop can wait for it. It only counts, because keeping
  * a promise for each message would slow down a burst.
  */
-export class Unfinished {
+class Unfinished {
   size = 0
   private current: Generation = { running: 0 }
   private earlier = Promise.resolve()
