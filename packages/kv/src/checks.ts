@@ -105,7 +105,7 @@ export function checkRange(name: string, value: number, min: number, max: number
 }
 
 function optionError(name: string, value: unknown, wanted: string): KvError {
-  return new KvError('ERR_KV_OPTION', `${name} is ${shown(value)}; it must be ${wanted}.`, {
+  return new KvError('ERR_KV_OPTION', `${name} is ${shown(value, '"')}; it must be ${wanted}.`, {
     name,
     value: shownData(value),
   })

@@ -1,3 +1,4 @@
+import { KvError } from '../errors.ts'
 import type { Storage } from './storage.ts'
 
 /**
@@ -8,6 +9,10 @@ export async function closingOnFailure<Opened>(
   storage: Pick<Storage, 'close'> | undefined,
   open: () => Promise<Opened>,
 ): Promise<Opened> {
+  if (storage instanceof Promise) {
+    const text = 'storage is a promise. Put `await` before `openStorage()`.'
+    throw new KvError('ERR_KV_OPTION', text, { name: 'storage', value: 'a promise' })
+  }
   try {
     return await open()
   } catch (error) {

@@ -33,6 +33,18 @@ test('Attaching a promise names the missing await, and leaves the store free to 
   await expect(store.attach(list)).resolves.toBeUndefined()
 })
 
+test('Opening a store on the promise of a storage names the missing await', async () => {
+  await expect(openNativeStore({ storage: Promise.resolve() })).rejects.toThrow(
+    'Put `await` before',
+  )
+})
+
+test('A search time that is text, as from an environment variable, is refused as text', async () => {
+  const { list, store } = await member('a')
+  await store.attach(list)
+  await expect(store.ready({ searchMs: '0' })).rejects.toThrow('searchMs is "0"')
+})
+
 test('Stores on real sockets replicate writes without emitting message events to the application', {
   tags: 'slow',
 }, async () => {
