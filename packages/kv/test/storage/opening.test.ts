@@ -41,7 +41,7 @@ function fileThatEndsWith(ending: string): string {
 function failReads(fails: (path: string) => boolean): void {
   const { readFile } = promises
   vi.spyOn(promises, 'readFile').mockImplementation((path, ...rest) =>
-    fails(String(path)) ? Promise.reject(new Error('EIO: i/o error')) : readFile(path, ...rest),
+    fails(path as string) ? Promise.reject(new Error('EIO: i/o error')) : readFile(path, ...rest),
   )
   syncBuiltinESMExports()
 }

@@ -8,7 +8,8 @@ import { defaults, stopWith } from './support.ts'
 const limiterOf = (cluster: Cluster) => cluster.limiter('l', { limit: 1e9, windowMs: 60_000 })
 const calls: Record<string, (cluster: Cluster) => Promise<unknown>> = {
   lock: (cluster) => cluster.lock('l', () => 1),
-  claim: (cluster) => cluster.claim('c', anHour).then((isWon) => isWon || Promise.reject()),
+  claim: (cluster) =>
+    cluster.claim('c', anHour).then((isWon) => isWon || Promise.reject(new Error('lost'))),
   publish: (cluster) => cluster.topic('t').publish(1),
   ask: (cluster) => cluster.ask({ any: true }, 'h'),
   ready: (cluster) => cluster.ready({ members: 9 }),
