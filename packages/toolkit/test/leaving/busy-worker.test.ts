@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { sleep } from '../../src/common/timing.ts'
 import { anHour, deploy, deployWithCoordinator, forever } from '../leases/support.ts'
@@ -64,22 +65,18 @@ async function start(store = 'vote', options = defaults) {
 }
 
 describe.each(Object.keys(stores))('with the %s, a worker', (store) => {
-  it.each(ways)(
-    'finishes all overlapping jobs and their nested locks: %s',
-    { tags: 'slow' },
-    async (way) => {
-      const { world, cluster, warnings, errors, jobs, pause, job, loop, stop } = await start(store)
-      for (const ms of [310, 470, 590, 730, 900]) {
-        const work = () => pause(ms).then(() => cluster.lock('nested', () => pause(10)))
-        void loop(() => cluster.lock(`job ${ms}`, () => job(work)))
-      }
-      await world.advance(1_000)
-      expect(await stop(way)).toBeLessThan(2_900)
-      expect(jobs.ended).toBe(jobs.begun)
-      expect(errors).toEqual(way === 'noCode' ? [] : Array(5).fill('ERR_CLOSED'))
-      expect(warnings).toEqual([])
-    },
-  )
+  it.each(ways)('finishes all overlapping jobs and their nested locks: %s', async (way) => {
+    const { world, cluster, warnings, errors, jobs, pause, job, loop, stop } = await start(store)
+    for (const ms of [310, 470, 590, 730, 900]) {
+      const work = () => pause(ms).then(() => cluster.lock('nested', () => pause(10)))
+      void loop(() => cluster.lock(`job ${ms}`, () => job(work)))
+    }
+    await world.advance(1_000)
+    expect(await stop(way)).toBeLessThan(2_900)
+    expect(jobs.ended).toBe(jobs.begun)
+    expect(errors).toEqual(way === 'noCode' ? [] : Array(5).fill('ERR_CLOSED'))
+    expect(warnings).toEqual([])
+  })
 
   it.each(ways)('leaves its lock free although its next request is in flight: %s', async (way) => {
     const { world, coordinator, cluster, other, pause, loop, stop } = await start(store)
@@ -91,9 +88,7 @@ describe.each(Object.keys(stores))('with the %s, a worker', (store) => {
   })
 })
 
-it('a worker that takes turns with another leaves the lock free at the vote, whenever it stops', {
-  tags: 'slow',
-}, async () => {
+it('a worker that takes turns with another leaves the lock free at the vote, whenever it stops', async () => {
   for (let offsetMs = 0; offsetMs < 48; offsetMs += 3) {
     const { world, all } = await deploy(3, defaults, 1 + offsetMs)
     const [, rival, worker] = all
@@ -212,7 +207,6 @@ describe('while the last jobs of a shutdown run', () => {
 
 it.each(['noCode', 'shutDownOnSignal'])(
   'jobs get a nested lock through a shared batcher: %s',
-  { tags: 'slow' },
   async (way) => {
     const { world, cluster, jobs, pause, job, loop, stop } = await start()
     const batch: (() => void)[] = []
@@ -294,7 +288,7 @@ it.each([
   expect(errors).toEqual(expected)
 })
 
-it('requests whose handlers take locks cannot prolong a shutdown', { tags: 'slow' }, async () => {
+it('requests whose handlers take locks cannot prolong a shutdown', async () => {
   const { world, cluster, other, jobs, pause, job, loop, stop } = await start()
   cluster.handle('work', (ms) => cluster.lock(`job ${ms}`, () => job(() => pause(ms))))
   for (const ms of [110, 170, 290])
@@ -340,7 +334,7 @@ describe.each(ways)('a process that stops (%s)', (way) => {
     expect(await chunksOf(other, 'id')).toEqual(['chunk'])
   })
 
-  it('hands over all streams although they keep overlapping', { tags: 'slow' }, async () => {
+  it('hands over all streams although they keep overlapping', async () => {
     const { world, cluster, warnings, other, errors, jobs, pause, job, loop, stop } = await start()
     async function* produce() {
       yield await job(() => pause(500)).then(() => 'chunk')
