@@ -4,7 +4,11 @@ import type { PeerStore } from '../peers/peer-store.ts'
 import { attempt } from '../store/attempt.ts'
 import type { LeaseStore } from '../store/lease-store.ts'
 
-const COPY_CONCURRENCY = 16
+/**
+ * The application's locks and claims wait behind a batch of copies in the connection pool, so a
+ * batch should take only this long. The smallest batch still keeps a database's pool busy.
+ */
+const BATCH = { targetMs: 250, minSize: 3, maxSize: 16 }
 /**
  * While a deploy adds or removes the coordinator, a claim is won first at the coordinator and then
  * by the peers' vote. This prefix is added to the holder id that the peers store for such a claim,
@@ -25,6 +29,7 @@ export class ClaimCopier {
   private readonly onPage: () => void
   private cursor = 0
   private isCopying = false
+  private batchSize = BATCH.minSize
 
   constructor(clock: Clock, peers: PeerStore, coordinator: LeaseStore, onPage: () => void) {
     this.clock = clock
@@ -44,13 +49,9 @@ export class ClaimCopier {
   }
 
   private async copy(claims: ClaimEntry[], cursor: number): Promise<void> {
-    const copyOne = ([name, ttlMs]: ClaimEntry): Promise<boolean> =>
-      attempt(this.clock, (signal) =>
-        this.coordinator.claim({ name, holder: 'peers', ttlMs, ageMs: 0 }, signal),
-      )
     this.isCopying = true
     try {
-      while (claims.length > 0) await Promise.all(claims.splice(0, COPY_CONCURRENCY).map(copyOne))
+      while (claims.length > 0) await this.copyBatch(claims.splice(0, this.batchSize))
       this.cursor = cursor
       this.onPage()
     } catch {
@@ -58,5 +59,19 @@ export class ClaimCopier {
       // need the peers' vote too. That stops the uncopied claims from being won again.
     }
     this.isCopying = false
+  }
+
+  private async copyBatch(claims: readonly ClaimEntry[]): Promise<void> {
+    const copyOne = ([name, ttlMs]: ClaimEntry): Promise<boolean> =>
+      attempt(this.clock, (signal) =>
+        this.coordinator.claim({ name, holder: 'peers', ttlMs, ageMs: 0 }, signal),
+      )
+    const startedAt = this.clock.now()
+    try {
+      await Promise.all(claims.map(copyOne))
+    } finally {
+      const fitting = Math.floor((claims.length * BATCH.targetMs) / (this.clock.now() - startedAt))
+      this.batchSize = Math.min(Math.max(fitting, BATCH.minSize), BATCH.maxSize)
+    }
   }
 }
