@@ -113,8 +113,8 @@ describe('slow listeners for messages', () => {
   })
 
   it.each([
-    ['packet', 1, 1_008],
-    ['stream', 20_000_000, 3],
+    ['packet', 1, 252],
+    ['stream', 5_000_000, 3],
   ])('leave a limited backlog from a %s', async (via, length, backlog) => {
     const { time, events, work } = setUp()
     events.emitter.on('message', work(200))

@@ -9,8 +9,11 @@ const LONGEST_SLICE_MS = 2_500
  * links and late timers wait a few turns for the sockets to be read, and only then send anything.
  */
 const PAUSE_TURNS = 4
-/** A longer queue runs without a pause, so that the excess waits in the sockets and their peers. */
-const MAX_BYTES = 64 * 1024 * 1024
+/**
+ * A longer queue runs without a pause, so that the excess waits in the sockets and their peers.
+ * Small calls are kept on the heap, so a full queue has to fit well into a heap of 64 MiB.
+ */
+const MAX_BYTES = 16 * 1024 * 1024
 /** The memory that a task takes besides its data. */
 const TASK_BYTES = 1_024
 

@@ -20,7 +20,7 @@ type AnyListener = (event: MemberlistEvent) => unknown
 
 /**
  * What a message from a packet counts for in the queue of callbacks. Nothing slows its sender down,
- * so only about a thousand may wait, or they would hold up the other events for too long.
+ * so only about 250 may wait, or they would hold up the other events for too long.
  */
 const PACKET_BYTES = 64 * 1024
 
