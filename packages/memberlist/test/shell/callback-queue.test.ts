@@ -112,6 +112,20 @@ describe('slow listeners for messages', () => {
     expect(heard).toEqual(['join', 'message', 'message', 'leave'])
   })
 
+  it('hold up no event for an unconfirmed message, until an event is about its sender', async () => {
+    const { queue, events, work } = setUp()
+    const heard = []
+    events.emitter.on('event', ({ type, member }) => heard.push(member?.name ?? type))
+    for (const [sender, other] of ['bc', 'cb']) {
+      queue.add(work(200))
+      events.emitConfirmed(message(), sender, () => {})
+      events.emit({ type: 'health' })
+      for (const name of [other, sender, 'd']) events.emit({ type: 'fail', member: { name } })
+      await queue.passed()
+      expect(heard.splice(0)).toEqual(['health', other, 'message', sender, 'd'])
+    }
+  })
+
   it.each([
     ['packet', 1, 252],
     ['stream', 5_000_000, 3],
@@ -194,6 +208,27 @@ describe('a member with slow callbacks', () => {
     await members.b.list.internal.unfinished.requests.settled()
     await release()
     expect(members.ran).toEqual(expected)
+  })
+
+  it('can ask a new member whose join event waits behind a message', async () => {
+    const [{ b, hold }, c] = [await pair(), await linkedMember('c')]
+    c.links.answer('answer', () => content)
+    hold()
+    b.list.node.events.emit(message())
+    await b.list.join([`127.0.0.1:${c.list.bound.port}`])
+    expect(await b.links.ask('c', 'answer', content)).toBeDefined()
+  })
+
+  it.each([
+    ['no callback waits', true, 'alive'],
+    ['the recipient has failed', false, 'failed'],
+  ])('asks without updating its links if %s', async (_, isFree, state) => {
+    const { a, b, callbacks } = await pair()
+    vi.spyOn(callbacks, 'isFree', 'get').mockReturnValue(isFree)
+    vi.spyOn(b.list, 'member').mockReturnValue({ ...a.list.local, state })
+    const update = vi.spyOn(b.list.internal.links, 'update')
+    void b.links.ask('a', 'answer', content)
+    expect(update).not.toHaveBeenCalled()
   })
 
   it("takes a store's writes at once", async () => {

@@ -29,6 +29,7 @@ const PACKET_BYTES = 64 * 1024
  * error thrown by a listener becomes a warning, and affects neither the engine nor other listeners.
  *
  * Messages wait for their turn in the queue of callbacks, and so do the events that follow them.
+ * An unconfirmed message counts as still in transit, so events about other members may overtake it.
  *
  * An iterator buffers up to `limits.bufferedEvents` events. Beyond that, it loses the oldest events
  * and receives a warning instead.
@@ -42,8 +43,11 @@ export class Events {
   private readonly failed: (event: MemberlistEvent, error: unknown) => void
   private queued: MemberlistEvent[] = []
   private readonly callbacks: CallbackQueue
-  /** The events that have a task in `callbacks`. They are newer than those in `queued`. */
+  /** The events that have a task in `callbacks`. The events in `queued` go first. */
   private readonly waiting = new Queue<MemberlistEvent>()
+  /** How many of the waiting events are unconfirmed messages, in total and by sender. */
+  private unconfirmed = 0
+  private readonly unconfirmedFrom = new Map<string, number>()
   private closed = false
 
   /** @param failed called when a listener throws or rejects */
@@ -80,7 +84,7 @@ export class Events {
 
   emit(event: MemberlistEvent): void {
     if (this.closed) return
-    if (event.type === 'message' || this.waiting.size > 0) {
+    if (this.mustWait(event)) {
       this.waiting.push(event)
       this.callbacks.add(this.deliverNext, sizeOf(event))
       return
@@ -90,10 +94,12 @@ export class Events {
   }
 
   /** Like `emit`, but calls `confirm` when the event's turn has come, just before the listeners. */
-  emitConfirmed(event: MemberlistEvent, confirm: () => void): void {
+  emitConfirmed(event: MemberlistEvent, sender: string, confirm: () => void): void {
     this.waiting.push(event)
+    this.countUnconfirmed(sender, 1)
     this.callbacks.add(() => {
       confirm()
+      this.countUnconfirmed(sender, -1)
       return this.deliverNext()
     }, sizeOf(event))
   }
@@ -111,6 +117,18 @@ export class Events {
     this.flush()
     while (this.waiting.size > 0) this.deliverNext()
     for (const queue of this.iterators) queue.close()
+  }
+
+  private mustWait(event: MemberlistEvent): boolean {
+    if (event.type === 'message' || this.waiting.size > this.unconfirmed) return true
+    return 'member' in event && this.unconfirmedFrom.has(event.member.name)
+  }
+
+  private countUnconfirmed(sender: string, change: 1 | -1): void {
+    this.unconfirmed += change
+    const count = (this.unconfirmedFrom.get(sender) ?? 0) + change
+    if (count > 0) this.unconfirmedFrom.set(sender, count)
+    else this.unconfirmedFrom.delete(sender)
   }
 
   private readonly flush = (): void => {

@@ -65,7 +65,7 @@ export class Messages {
     }
     // A message that has to wait is confirmed with its delivery, which slows the sender down.
     const generation = unfinished.requests.begin()
-    events.emitConfirmed(event, () => {
+    events.emitConfirmed(event, request.from, () => {
       links?.respond(request, CONFIRMATION)
       unfinished.requests.end(generation)
     })
