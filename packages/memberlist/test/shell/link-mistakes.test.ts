@@ -33,6 +33,17 @@ it.each(['handle', 'answer'])('the error of a handler of %s is logged', async (r
   expect(logger.debug.mock.calls).toEqual([[data, 'The handler for "get" failed.']])
 })
 
+it('each handler that keeps failing is logged once in 30 s', async () => {
+  const logger = { debug: vi.fn(), info() {}, warn() {}, error() {} }
+  const { links, compute } = await linkedMember('a', { logger })
+  const call = (name) => codeOf(links.request('a', name, '', patient))
+  for (const name of ['get', 'put']) links.handle(name, fail)
+  await Promise.all(['get', 'get', 'put'].map(call))
+  compute(30_000)
+  await call('get')
+  expect(logger.debug.mock.calls.map(([{ handler }]) => handler)).toEqual(['get', 'put', 'get'])
+})
+
 it("a handler's error reaches its caller although the logger throws", async () => {
   const { links } = await linkedMember('a', {
     logger: { debug: fail, info() {}, warn() {}, error() {} },

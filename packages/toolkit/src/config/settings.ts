@@ -27,7 +27,7 @@ import {
 export interface Logger {
   info(text: string): void
   warn(text: string): void
-  /** Gets the stack of each handler or object method that fails in this process. Default: none. */
+  /** Gets the stack of a failing handler or object method, once in 30 s for each. Default: none. */
   debug?(text: string): void
 }
 

@@ -1,7 +1,13 @@
 import { printWarning } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
 import { detailOf } from '../common/errors.ts'
+import { Expiring } from '../common/expiring.ts'
 import type { Logger } from '../config/settings.ts'
+import type { Clock } from '../runtime/runtime.ts'
+
+/** A handler may throw for every invalid input, so its errors are logged only once in this time. */
+const REPEAT_AFTER_MS = 30_000
+const MAX_LOGGED_HANDLERS = 1_024
 
 /** Describes where an error that is passed to the `error` event was thrown. */
 export interface ErrorOrigin {
@@ -34,8 +40,11 @@ export interface Source {
 export class Failures {
   readonly listeners: Emitter<[error: unknown, origin: ErrorOrigin]>
   private readonly logger: Logger
+  private readonly clock: Clock
+  private readonly loggedHandlers = new Expiring(MAX_LOGGED_HANDLERS)
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, clock: Clock) {
+    this.clock = clock
     this.logger = logger
     this.listeners = new Emitter((error) => this.log('A listener for `error` failed', error))
   }
@@ -47,6 +56,9 @@ export class Failures {
 
   /** Logs the error of a handler. Its caller gets the error, so this is no warning. */
   handlerFailed(name: string, from: string, error: unknown): void {
+    const now = this.clock.now()
+    if (this.loggedHandlers.get(now, name) !== undefined) return
+    this.loggedHandlers.set(now, name, { endsAt: now + REPEAT_AFTER_MS })
     try {
       this.logger.debug?.(`"${name}" failed in a call from ${from}: ${detailOf(error)}`)
     } catch {

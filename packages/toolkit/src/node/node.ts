@@ -142,7 +142,7 @@ export class ClusterNode {
     this.clock = clock
     this.random = () => runtime.random()
     this.logger = options.logger
-    this.failures = new Failures(this.logger)
+    this.failures = new Failures(this.logger, clock)
     this.minimum = options.minimum ?? 1
     this.drainTimeoutMs = options.drainTimeoutMs ?? 0
     this.leaseMs = options.leaseMs ?? defaultTimeouts.leaseMs

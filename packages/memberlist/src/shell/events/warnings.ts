@@ -201,8 +201,9 @@ export class Warnings {
     if (ALWAYS_PRINTED.has(warning.code)) this.printOnce(warning.code, warning.text)
   }
 
-  /** Writes to the logger's debug level. Without a logger, nothing is printed. */
+  /** Writes to the logger's debug level, if there is a logger. Each text has its own rate limit. */
   debug(data: object, text: string): void {
+    if (!this.isDue(text)) return
     try {
       detached(() => this.logger?.debug(data, text))
     } catch {

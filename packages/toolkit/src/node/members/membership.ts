@@ -107,7 +107,7 @@ export class Membership {
   constructor(
     runtime: Pick<Runtime, 'clock' | 'startMember'>,
     logger: Logger,
-    failures = new Failures(logger),
+    failures = new Failures(logger, runtime.clock),
     hasLink: (name: string) => boolean = () => false,
   ) {
     const failed = (error: unknown): void => {
