@@ -7,6 +7,7 @@ import {
 } from '@hearsay/memberlist'
 import { MAP_HANDLER, type ReplicaDriver } from '../driver/replica-driver.ts'
 import type { StoreLinks } from '../store.ts'
+import type { Listeners } from '../watching/listeners.ts'
 
 /** The `form` that marks a request or response as bytes rather than JSON. */
 const BYTES = 1
@@ -24,11 +25,17 @@ export async function attach(
   driver: ReplicaDriver,
   list: Memberlist,
   given: StoreLinks | undefined,
-  warnOfBlockedLink: (text: string) => void,
+  listeners: Pick<Listeners, 'warn' | 'mistakes'>,
 ): Promise<() => Promise<void>> {
   const links: StoreLinks & Partial<AsyncDisposable> = given ?? (await MemberLinks.open(list))
   const closeOwn = async (): Promise<void> => {
     if (given === undefined) await links[Symbol.asyncDispose]?.()
+  }
+  // A second store is not refused, because a hot reload may have abandoned the first.
+  if (list.local.speaks?.map) {
+    listeners.mistakes.warn(
+      'store.attach: This member already has a store, which now stops replicating. Close a store before you attach the next, or give each store its own member.',
+    )
   }
   try {
     list.announce({ map: true })
@@ -63,7 +70,11 @@ export async function attach(
         ({ host, speaks }) =>
           speaks?.map && host === event.host && speaks.links?.port === event.port,
       )
-      if (member) warnOfBlockedLink(`Keys are not replicated with ${member.name}. ${event.text}`)
+      if (member)
+        listeners.warn(
+          'links-blocked',
+          `Keys are not replicated with ${member.name}. ${event.text}`,
+        )
     }
   }
   for (const member of list.members) updatePeer(member)

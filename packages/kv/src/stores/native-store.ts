@@ -237,9 +237,7 @@ export class NativeStore extends BaseStore implements KvStore {
 
   protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender> {
     this.unreadable = new UnreadableMembers(list, (text) => this.listeners.warn('malformed', text))
-    this.detach = await attach(this.driver, list, links, (text) =>
-      this.listeners.warn('links-blocked', text),
-    )
+    this.detach = await attach(this.driver, list, links, this.listeners)
     return {
       isRelayed: true,
       peers: () => this.replica.peers.all.map(({ name }) => name),

@@ -76,6 +76,21 @@ test('attach() rejects if the store is already attached or closed', async () => 
   await expect(store.attach(list)).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
 })
 
+test.each([
+  ['warns if the first is open', false, ['bad-argument']],
+  ['does not warn if the first is closed', true, []],
+])('Attaching a second store to a member %s', async (_, isClosed, expected) => {
+  const { list, store } = await member('a')
+  const second = await openNativeStore()
+  open.push(second)
+  const codes: string[] = []
+  for (const each of [store, second]) each.on('warning', ({ code }) => codes.push(code))
+  await store.attach(list)
+  if (isClosed) await store.close()
+  await second.attach(list)
+  expect(codes).toEqual(expected)
+})
+
 test.each(['close', 'shutdown'])(
   'A store that shares the links sends its last writes if it closes after list.%s()',
   { tags: 'slow' },
