@@ -157,13 +157,16 @@ export class Seeds {
   }
 
   add(found: readonly JoinOutcome[], listedUntil: number): void {
-    const moved = this.movedFrom(found)
+    // Finding the moved seeds scans all seeds, and only a new endpoint needs them.
+    let moved: Set<Seed> | undefined
     for (const { address, resolved } of found) {
       this.list(address, listedUntil)
       if (resolved === undefined) continue
       if (this.byEndpoint.size === 0) this.node.events.emitter.on('update', this.onArrival)
       const key = this.keyOf(resolved)
-      const seed = this.byEndpoint.get(key) ?? this.seedAt(resolved, address, moved)
+      const seed =
+        this.byEndpoint.get(key) ??
+        this.seedAt(resolved, address, (moved ??= this.movedFrom(found)))
       seed.listedUntil = Math.max(seed.listedUntil, listedUntil)
       seed.isListed ||= !this.saved.addresses.has(address)
       setNewest(this.byEndpoint, key, seed, limits.reconnectTargets)

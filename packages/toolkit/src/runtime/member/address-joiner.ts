@@ -69,6 +69,8 @@ export class AddressJoiner {
   private readonly clock: Clock
   private readonly hasFixedPort: boolean
   private readonly hasRegistry: boolean
+  /** Caches the peers' addresses. `list.members` stays the same array until a member changes. */
+  private readonly addressesOf = new WeakMap<readonly Member[], ReadonlySet<string>>()
   private readonly joining = new Map<string, Promise<AddressOutcome>>()
   /** The outcomes of recent successful joins, by address. Each is kept for `REJOIN_MS`. */
   private readonly reached = new Map<string, AddressOutcome>()
@@ -106,7 +108,7 @@ export class AddressJoiner {
       list.internal.addSeeds(targets.filter(isSeed), LISTED_MS)
       // In the first call, join even the members that we already know. We may know them only
       // because they contacted us, and only a join that we start detects a name conflict.
-      const known = isFirstRound ? [] : list.members
+      const known = isFirstRound ? new Set<string>() : this.peerAddresses()
       this.isFirstRound = false
       return await Promise.all(targets.map((target) => run(() => this.joinTarget(target, known))))
     })
@@ -123,17 +125,25 @@ export class AddressJoiner {
     return this.list.members.length <= 1
   }
 
+  private peerAddresses(): ReadonlySet<string> {
+    const { members } = this.list
+    const addresses =
+      this.addressesOf.get(members) ??
+      new Set(members.flatMap(({ host, port, local }) => (local ? [] : endpointText(host, port))))
+    this.addressesOf.set(members, addresses)
+    return addresses
+  }
+
   private async joinTarget(
     { address: listed, name, resolved, error }: JoinOutcome,
-    known: readonly Member[],
+    known: ReadonlySet<string>,
   ): Promise<AddressOutcome> {
     if (resolved === undefined) {
       return { address: listed, result: 'unresolved', problem: error?.message }
     }
     const { host, port } = resolved
     const address = endpointText(host, port)
-    const isKnown = known.some((each) => each.port === port && each.host === host && !each.local)
-    if (isKnown) return { address, result: 'joined' }
+    if (known.has(address)) return { address, result: 'joined' }
     const outcome = await this.joinListed(host, port, name)
     const isAnyPort = !this.hasFixedPort && port === DEFAULT_PORT && !listed.endsWith(`:${port}`)
     if (!isAnyPort || outcome.result === 'failed') return outcome
