@@ -76,7 +76,8 @@ export class Handlers implements Feature {
   ask(to: Target, name: string, data: unknown, options?: AskOptions): Promise<unknown> {
     const { work } = this.node.leaving
     // This process may be asking itself, and a handler that began now would be cut off.
-    if (this.isFinishing && !work.isClosed && !work.admits(name, work.caller)) {
+    const mayBeCut = this.isFinishing && this.names.has(name)
+    if (mayBeCut && !work.isClosed && !work.admits(name, work.caller)) {
       return work.holdBack(name, () => closed(name)).then(() => this.ask(to, name, data, options))
     }
     if (!channels.ask.hasSubscribers) return this.send(to, name, data, options, undefined)

@@ -112,6 +112,9 @@ export class Call implements OutgoingRequest {
     if (result.outcome === 'value') {
       this.ended?.()
       this.resolve(decodeOne(result))
+    } else if (result.outcome === 'not-owner' && typeof this.to === 'string') {
+      // A request to a named member has no key, so only a leaving member gives this answer.
+      this.fail(() => requestError(this.what, { outcome: 'unsent' }))
     } else if (!this.retries(result)) this.fail(() => requestError(this.what, result))
   }
 

@@ -86,7 +86,7 @@ export interface HandlerOptions {
    * immediately, and has to apply any limits itself.
    */
   readonly isSliced?: boolean
-  /** If this returns false, the member's request is answered as if there were no handler. */
+  /** If this returns false, the member's request is refused as if this process had left. */
   readonly serves?: (member: string) => boolean
 }
 
@@ -130,7 +130,7 @@ export class Requests {
       return threw(error)
     }
     const responder: Responder = (request, context) => {
-      if (options?.serves?.(context.from) === false) return NO_HANDLER
+      if (options?.serves?.(context.from) === false) return NOT_OWNER
       try {
         const data = decodeOne(request)
         if (!accepts(data)) return this.refuse()

@@ -1,0 +1,51 @@
+import { describe, expect, it } from 'vitest'
+import { sleep } from '../../src/common/timing.ts'
+import { deploy } from '../leases/support.ts'
+import { defaults, stopWith } from './support.ts'
+
+/** Returns the outcome of a call that is made while a stopping process runs its last handler. */
+async function outcomeOf(call) {
+  const { world, all } = await deploy(2, defaults)
+  const [leaver, other] = all.map(({ cluster }) => cluster)
+  leaver.handle('work', (ms: number) => sleep(all[0].node.clock, ms))
+  other.handle('price', () => 7)
+  void leaver.lock('job', () => sleep(all[0].node.clock, 200))
+  await world.advance(100)
+  const stopped = stopWith.leave(all[0])
+  await world.advance(50)
+  const last = other.ask(leaver.self.name, 'work', 900)
+  await world.advance(200)
+  const outcome = call({ leaver, other }).catch((error: unknown) => error)
+  await world.during(Promise.all([stopped, last]))
+  return await world.during(outcome)
+}
+
+describe('while a stopping process finishes its last handler', () => {
+  it('a request that names it fails as if it had left', async () => {
+    const outcome = await outcomeOf(({ leaver, other }) => other.ask(leaver.self.name, 'work', 1))
+    expect(outcome).toMatchObject({ code: 'ERR_MEMBER_GONE', mayHaveRun: false })
+  })
+
+  it('a request for a handler that it never had fails with ERR_NO_HANDLER', async () => {
+    const outcome = await outcomeOf(({ leaver, other }) => other.ask(leaver.self.name, 'typo'))
+    expect(outcome).toMatchObject({ code: 'ERR_NO_HANDLER' })
+  })
+
+  it('a request for any process moves on to a successor', async () => {
+    const outcome = await outcomeOf(({ other }) => {
+      const answer = other.ask({ any: true }, 'work', 1)
+      other.handle('work', () => 'successor')
+      return answer
+    })
+    expect(outcome).toBe('successor')
+  })
+
+  it('it can ask a handler that only other processes have', async () => {
+    expect(await outcomeOf(({ leaver }) => leaver.ask({ any: true }, 'price'))).toBe(7)
+  })
+
+  it('it starts no further handler of its own', async () => {
+    const outcome = await outcomeOf(({ leaver }) => leaver.ask({ any: true }, 'work', 1))
+    expect(outcome).toMatchObject({ code: 'ERR_CLOSED', mayHaveRun: false })
+  })
+})
