@@ -18,7 +18,7 @@ export class Line {
   readonly sendBufferBytes: number
   readonly recordBytes: number
   /** The connections that have bytes in the queue. */
-  readonly flows = new Set<object>()
+  readonly flows = new Set<{ readonly bytes: number }>()
   /** The rate, which a test may change at any time. */
   kbitPerSecond: number
   carriedBytes = 0
@@ -30,6 +30,11 @@ export class Line {
     this.queueMs = options.queueMs ?? 100
     this.sendBufferBytes = options.sendBufferBytes ?? 256 * 1_024
     this.recordBytes = options.recordBytes ?? SEGMENT_BYTES
+  }
+
+  /** Whether some connection has more than one segment left to send. */
+  get hasBacklog(): boolean {
+    return [...this.flows].some(({ bytes }) => bytes > SEGMENT_BYTES)
   }
 
   /** How much a connection queues at once. On a fast line, several segments share one event. */

@@ -1,8 +1,14 @@
+import type { Line } from '../../../packages/virtual/src/line.ts'
+
 /** Records until when bulk data on a slow line was under way, for the waits that the manual states. */
 export class BulkWaits {
-  /** When a running process last lacked some of the data, or Infinity while one still does. */
-  missingAt = Number.NEGATIVE_INFINITY
-  /** The same for keys that were written under a lock. That lock's next holders wait for them. */
+  readonly lines: Line[] = []
+  /**
+   * When all the data had arrived and the lines had drained, or Infinity until then. A repair from a
+   * third process can keep a line full after the writer's own copy has arrived.
+   */
+  drainedAt = Number.NEGATIVE_INFINITY
+  /** When a process last lacked keys that were written under a lock. The next holders wait for them. */
   lockedAt = Number.NEGATIVE_INFINITY
   /** Whether the writer of the data that is under way held a lock. */
   isLocked = false

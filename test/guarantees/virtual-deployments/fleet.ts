@@ -310,7 +310,11 @@ export class Fleet extends EventEmitter<Events> {
     const { line, most } = this.plan
     if (line === undefined || index % line.every !== 0) return
     const kbitPerSecond = line.kbitPerPeer * (most - 1)
-    this.world.network.throttle(index, { kbitPerSecond, queueMs: line.queueMs })
+    const { up, down } = this.world.network.throttle(index, {
+      kbitPerSecond,
+      queueMs: line.queueMs,
+    })
+    this.bulk.lines.push(up, down)
   }
 
   private async exit(replica: Replica, listenersMs: number): Promise<void> {

@@ -34,7 +34,7 @@ export function bulk(context: Context): Checker {
     episode = fleet.episode
     const kind = draws.pick(Object.keys(bursts))
     fleet.log(sender.id, `SENDS ${kind}`)
-    fleet.bulk.missingAt = Number.POSITIVE_INFINITY
+    fleet.bulk.drainedAt = Number.POSITIVE_INFINITY
     const before = keys
     bursts[kind](sender).catch(allowing(context))
     if (keys > before) fleet.emit('wroteBulk', sender)
@@ -59,7 +59,8 @@ export function bulk(context: Context): Checker {
     tick: () => {
       const { bulk: waits, now, running } = fleet
       const isSettled = unsettled() === undefined
-      waits.missingAt = isSettled ? Math.min(waits.missingAt, now) : Number.POSITIVE_INFINITY
+      if (!isSettled) waits.drainedAt = Number.POSITIVE_INFINITY
+      else if (!waits.lines.some((line) => line.hasBacklog)) waits.drainedAt = Math.min(waits.drainedAt, now)
       if (isSettled && waits.holder === undefined) waits.isLocked = false
       if (waits.isLocked) waits.lockedAt = now
       const lacking = running.filter(({ cluster }) => cluster.map('bulk').size < keys)

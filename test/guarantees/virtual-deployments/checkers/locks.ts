@@ -38,7 +38,7 @@ export function locks(context: Context): Checker {
   const checkOrder = (replica: Replica, askedAt: number): void => {
     const { troubles, episode, plan, convergedAt } = fleet
     const latest = askedAt - SAME_TIME_MS - 2 * plan.roundTripMs
-    const delayed = (at: number): number => at + (at <= fleet.bulk.missingAt ? queueingMs(plan) : 0)
+    const delayed = (at: number): number => at + (at <= fleet.bulk.drainedAt ? queueingMs(plan) : 0)
     const overtaken = [...waiting].find(
       ([{ state }, at]) => state === 'running' && delayed(at) < latest,
     )
