@@ -1,7 +1,7 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { deployBehindLine } from './slow-line.ts'
-import { untilAborted } from './support.ts'
+import { deploy, deployWithCoordinator, Runs, untilAborted } from './support.ts'
 
 const value = 'x'.repeat(1_000)
 const senders = {
@@ -49,5 +49,36 @@ describe.each([
     const options = { ttlMs: 60_000, timeoutMs: 4_000 }
     const claims = all.map(({ cluster, name }) => cluster.claim(name, options))
     expect(await world.during(Promise.all(claims))).toEqual([true, true, true])
+  })
+})
+
+// Bursts may cost a lease until a transfer of several windows has measured the line again.
+describe.each([
+  ['the vote', deploy],
+  ['a coordinator', deployWithCoordinator],
+])('on %s, a process whose fast line suddenly drops to 128 kbit/s', (_store, start) => {
+  it.each(Object.entries(senders))('shares no lease, loses no %s, and adapts', async (_, send) => {
+    const { world, all } = await start(3)
+    const [edge, ...others] = all.toReversed()
+    const runs = new Runs()
+    let received = 0
+    runs.add(edge)
+    await world.advance(2_000)
+    for (const other of others) {
+      runs.add(other)
+      other.cluster.topic('t').subscribe(() => received++)
+      other.cluster.handle('take', () => received++)
+    }
+    await world.advance(2_000)
+    expect(runs.running).toEqual([edge.name])
+    const burst = async (first, count) => {
+      for (let index = first; index < first + count; index++) void send(edge.cluster, index, others)
+      await world.advance(170 * count)
+    }
+    world.network.throttle(edge.machine.index, { kbitPerSecond: 128, sendBufferBytes: 2 ** 22 })
+    await burst(0, 700)
+    await edge.cluster.lock('kept', () => burst(700, 200))
+    for (const { cluster } of others) received += cluster.map('m').size
+    expect([runs.overlaps, runs.running.length, received]).toEqual([0, 1, 1_800])
   })
 })
