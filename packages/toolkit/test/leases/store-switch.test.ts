@@ -399,35 +399,36 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   })
 })
 
+// Once the sleeper is back, the holder needs its lease from the peers too. If the sleeper makes up
+// the minimum again, the peers grant nothing for 6 s. The holder relies on its last renewal at the
+// coordinator for 7.2 s, so the age of that renewal decides whether the lease outlasts the wait.
 it.each([
-  { seed: 3, outcomes: ['ERR_TIMEOUT'] },
-  // With this timing, the vote that the sleeper restarts has no quorum until the holder's lease ends.
-  { seed: 1, outcomes: ['ERR_TIMEOUT', 'alone'] },
+  { staying: 2, renewedMs: 1_500, outcome: 'ERR_TIMEOUT' },
+  { staying: 1, renewedMs: 500, outcome: 'ERR_TIMEOUT' },
+  { staying: 1, renewedMs: 1_500, outcome: 'alone' },
 ])(
-  'a process that was paused while the cluster switched to a coordinator does not win its claims or locks a second time (seed $seed)',
-  {
-    tags: 'simulation',
-  },
-  async ({ seed, outcomes }) => {
-    const { world } = await deploy(0, {}, seed)
+  'a process that was paused while the cluster switched to a coordinator does not win its claims or locks a second time (other processes: $staying, last renewal: $renewedMs ms ago)',
+  { tags: 'simulation' },
+  async ({ staying, renewedMs, outcome }) => {
+    const { world } = await deploy(0)
     const old = [1, 2, 3].map(() => world.start({ minimum: 2 }))
     await world.advance(10_000)
     const [sleeper, ...others] = old
     const options = { minimum: 2, coordinator: world.coordinator() }
     sleeper.pause(60_000)
+    // The holder renews every 2 s from its grant, so one renewal is due `renewedMs` before the wake.
+    const timeToLock = new Promise<void>((resolve) => world.after(40_000 - renewedMs, resolve))
     const winner = await world.join(options)
     const second = await world.join(options)
     for (const each of others) await each.stop()
-    await world.advance(30_000)
+    await world.during(timeToLock)
     expect(await winner.cluster.claim('job', anHour)).toBe(true)
     const lease = await hold(winner)
-    // The sleeper makes up the minimum again.
-    await second.stop()
+    if (staying === 1) await second.stop()
     await world.during(sleeper.turn())
     const tries = [sleeper.cluster.claim('job', anHour), takeOver(sleeper, lease, 30_000)]
-    const [hasWon, outcome] = await world.during(Promise.all(tries))
-    expect(hasWon).toBe(false)
-    expect(outcomes).toContain(outcome)
+    expect(await world.during(Promise.all(tries))).toEqual([false, outcome])
+    expect(lease.signal.aborted).toBe(outcome === 'alone')
     expect(sleeper.warnings).toContainEqual(expect.stringContaining('Set HEARSAY_COORDINATOR'))
     expect(await sleeper.cluster.lock('y', () => 'ran')).toBe('ran')
   },
