@@ -131,14 +131,22 @@ describe.each([
       const controller = new AbortController()
       const options = { signal: controller.signal, timeoutMs: 100_000 }
       let running = 0
-      server.handle('hung', () => new Promise(() => running++))
+      const allRunning = new Promise((resolve) => {
+        server.handle('hung', () => {
+          if (++running === count) resolve('all running')
+          return never()
+        })
+      })
       const data = new Uint8Array(length)
-      for (let n = 0; n < count; n++) void codeOf(client.request(to, 'hung', data, options))
-      await expect.poll(() => running, { timeout: 60_000 }).toBe(count)
+      const calls = Array.from({ length: count }, () =>
+        codeOf(client.request(to, 'hung', data, options)),
+      )
+      expect(await Promise.race([allRunning, ...calls])).toBe('all running')
       controller.abort()
       const patient = { timeoutMs: 30_000 }
       expect(await codeOf(client.request(to, 'hung', 'x', patient))).toBe('ERR_OVERLOAD')
       expect(await codeOf(client.request(to, 'greet', 'hi', patient))).toBe('hi, a')
+      expect(running).toBe(count)
     },
   )
 })
