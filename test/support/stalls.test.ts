@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../packages/memberlist/src/clock.ts'
-import { ignoreStalls } from './stalls.ts'
+import { Process } from './process.ts'
+import { ignoreStalls, StallGroup } from './stalls.ts'
 
 const realClock = { ...systemClock }
 
@@ -15,6 +16,21 @@ describe('while stalls are ignored', () => {
     await nextTurn()
     await nextTurn()
     expect(task).not.toHaveBeenCalled()
+  })
+
+  it("a stall delays the timer of a child process in the test's group", {
+    tags: 'slow',
+  }, async () => {
+    const code = `process.stdin.on('data', () => setTimeout(() => console.log('fired', Date.now()), 200))
+      console.log('ready')`
+    const child = new Process([process.execPath, ...new StallGroup().flags, '-e', code])
+    onTestFinished(() => child.kill())
+    await child.printed('ready')
+    child.writeLine('start')
+    const stallEndsAt = vi.getRealSystemTime() + 600
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600)
+    const [, firedAt] = (await child.printed('fired')).split(' ')
+    expect(Number(firedAt)).toBeGreaterThanOrEqual(stallEndsAt)
   })
 
   it('time passes by itself', async () => {

@@ -1,11 +1,16 @@
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { beforeEach, onTestFinished, vi } from 'vitest'
-import { globalClock, systemClock } from '../../packages/memberlist/src/clock.ts'
+import { globalClock, realTimers, systemClock } from '../../packages/memberlist/src/clock.ts'
 
 /** The most that the clocks advance by themselves in one turn of the event loop. */
 const TICK_MS = 5
 /** A test sets a shorter idle timeout than this only if it wants the timeout to fire. */
 const MIN_DEFAULT_IDLE_MS = 1_000
+/** How often a process of a `StallGroup` shows that it runs, as in programs/ignore-stalls.mjs. */
+const HEARTBEAT_MS = 20
 
 /**
  * Hides stalls of this process from the tests of a file or a `describe`. It is for tests on real
@@ -39,4 +44,44 @@ export function ignoreStalls(): void {
       vi.useRealTimers()
     })
   })
+}
+
+/**
+ * Hides stalls from the child processes of one test. Their clocks stand still while one of them or
+ * the test's own process stalls. So no child takes a slow peer for a failed one.
+ */
+export class StallGroup {
+  /** The flags with which Node.js joins the group. */
+  readonly flags: readonly string[]
+  private readonly folder = mkdtempSync(join(tmpdir(), 'hearsay-stalls-'))
+
+  constructor() {
+    const preload = new URL('programs/ignore-stalls.mjs', import.meta.url)
+    preload.searchParams.set('folder', this.folder)
+    this.flags = ['--import', preload.href]
+    this.add(process.pid)
+    const touch = (): void => {
+      // `ignoreStalls` may have replaced `Date`.
+      const seconds = vi.getRealSystemTime() / 1_000
+      utimesSync(this.fileOf(process.pid), seconds, seconds)
+    }
+    const heartbeat = realTimers.setInterval(touch, HEARTBEAT_MS)
+    onTestFinished(() => {
+      realTimers.clearInterval(heartbeat)
+      rmSync(this.folder, { recursive: true, maxRetries: 3 })
+    })
+  }
+
+  add(pid: number): void {
+    writeFileSync(this.fileOf(pid), '')
+  }
+
+  /** Lets the other clocks run while the test pauses this process on purpose. */
+  remove(pid: number): void {
+    rmSync(this.fileOf(pid))
+  }
+
+  private fileOf(pid: number): string {
+    return join(this.folder, String(pid))
+  }
 }

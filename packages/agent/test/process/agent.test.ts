@@ -6,9 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { eventSchema } from '../../src/contract/schemas.ts'
 import { agent, Hearsay, hearsay } from './hearsay.ts'
 
-const patience = { timeout: 60_000 }
-
-describe('hearsay agent', patience, () => {
+describe('hearsay agent', () => {
   test('emits ready first, accepts a join, serves CLI commands, and leaves gracefully on a signal', async () => {
     // `hearsay ping` waits only as long as a probe does.
     const patient = ['--set', 'probeIntervalMs=60000', '--set', 'probeTimeoutMs=20000']

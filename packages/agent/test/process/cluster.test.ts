@@ -23,7 +23,7 @@ async function until(isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 20))
 }
 
-describe('hearsay cluster', { timeout: 60_000 }, () => {
+describe('hearsay cluster', () => {
   test('starts agents that see each other, reports a killed agent, and stops all agents on SIGINT', async () => {
     const cluster = new Hearsay(...words)
     const { agents } = (await cluster.event('ready')) as unknown as Agents

@@ -3,13 +3,24 @@ import { onTestFailed, onTestFinished } from 'vitest'
 import { programs } from '../../../../scripts/testing/programs.mjs'
 import { needs } from '../../../../test/support/platform.ts'
 import { Process } from '../../../../test/support/process.ts'
+import { StallGroup } from '../../../../test/support/stalls.ts'
 
 const main = join(await programs(), 'hearsay.js')
+
+let group: StallGroup | undefined
+
+function groupOfTest(): StallGroup {
+  group ??= new StallGroup()
+  onTestFinished(() => {
+    group = undefined
+  })
+  return group
+}
 
 /** A `hearsay` process, made of the sources. It is killed when the test is over, and gone before what it wrote into is removed. */
 export class Hearsay extends Process {
   constructor(...words: string[]) {
-    super([process.execPath, main, ...words], { name: 'hearsay' })
+    super([process.execPath, ...groupOfTest().flags, main, ...words], { name: 'hearsay' })
     onTestFailed(() => console.log(this.output.slice(-3_000)))
     onTestFinished(() => this.kill())
   }
@@ -20,6 +31,8 @@ export class Hearsay extends Process {
 
   override signal(signal: NodeJS.Signals): void {
     if (signal !== 'SIGKILL') needs('signals')
+    if (signal === 'SIGSTOP') group?.remove(this.pid)
+    if (signal === 'SIGCONT') group?.add(this.pid)
     super.signal(signal)
   }
 

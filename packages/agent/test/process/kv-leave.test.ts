@@ -17,9 +17,7 @@ async function writtenAlone() {
   return { stays, goes, http }
 }
 
-describe('When the only agent that still holds the data shuts down, it', {
-  timeout: 60_000,
-}, () => {
+describe('When the only agent that still holds the data shuts down, it', () => {
   test.each(['SIGTERM', 'SIGKILL'])(
     'first transfers its keys to a seed agent that was stopped with %s and restarted empty',
     async (signal) => {
@@ -42,9 +40,7 @@ describe('When the only agent that still holds the data shuts down, it', {
   )
 })
 
-describe("When an agent's only peer has just begun to copy the agent's keys,", {
-  timeout: 60_000,
-}, () => {
+describe("When an agent's only peer has just begun to copy the agent's keys,", () => {
   async function copying(count: number, ...flags: string[]) {
     const goes = agent('--name', 'goes')
     const { gossip, http } = await goes.event('ready')
@@ -54,7 +50,7 @@ describe("When an agent's only peer has just begun to copy the agent's keys,", {
     const stays = agent('--name', 'stays', '--join', gossip, ...flags)
     const url = `http://${(await stays.event('ready')).http}`
     const keys = async () => (await (await fetch(`${url}/v1/stats`)).json()).kv.keys
-    await vi.waitUntil(keys, { interval: 1, timeout: 20_000 })
+    await vi.waitUntil(keys, { interval: 1, timeout: 100_000 })
     return { goes, keys, stays, url }
   }
 
@@ -74,7 +70,7 @@ describe("When an agent's only peer has just begun to copy the agent's keys,", {
   })
 })
 
-describe('An agent that is stopped right after its writes', { timeout: 60_000 }, () => {
+describe('An agent that is stopped right after its writes', () => {
   test('sends those writes to its peer before it leaves', async () => {
     const { stays, goes, http } = await writtenAlone()
     goes.signal('SIGTERM')

@@ -23,7 +23,7 @@ async function joined(first: Hearsay, second: Hearsay) {
   return { one: one.http, other: other.http }
 }
 
-describe('Keys', { timeout: 60_000 }, () => {
+describe('Keys', () => {
   test('written at one agent can be read at another, with default settings', async () => {
     const first = new Hearsay('agent')
     const { gossip } = await first.event('ready')

@@ -5,8 +5,6 @@ import { needs } from '../../../../test/support/platform.ts'
 import type { MemberJson } from '../../src/contract/schemas.ts'
 import { agent, type Hearsay } from './hearsay.ts'
 
-const patience = { timeout: 60_000 }
-
 /** As a pod is replaced: the name stays, the address is another one each time. */
 const pod = (host: string, ...words: string[]) => agent('--bind', `${host}:0`, ...words)
 /** It is news as a whole where its crash was known by then, else its address is. */
@@ -15,7 +13,7 @@ const comesAt = (seer: Hearsay, name: string, host: string) => {
   return Promise.any([seer.event('join', isIt), seer.event('update', isIt)])
 }
 
-describe('A member that restarts with the same name at a new address', patience, () => {
+describe('A member that restarts with the same name at a new address', () => {
   beforeEach(() => needs('loopback addresses'))
 
   test('can rejoin with default settings, whether it had left or crashed', async () => {

@@ -1,10 +1,13 @@
 // @module-tag slow
 
-import { describe, it } from 'vitest'
+import { describe, it, onTestFinished } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { ignoreStalls, StallGroup } from '../../../../test/support/stalls.ts'
 import { Memberlist } from '../../src/index.ts'
-import { type Program, runProgram } from './programs.ts'
+import { type Program, runProgramWith } from './programs.ts'
 import { quick } from './quick.ts'
+
+ignoreStalls()
 
 const PAUSE_MS = 3_000
 
@@ -29,7 +32,9 @@ async function livedThrough(how: 'block' | 'stop'): Promise<Line[]> {
   await using two = await start('two')
   await two.join([`127.0.0.1:${one.bound.port}`])
   const address = `127.0.0.1:${one.bound.port}`
-  const program = runProgram('pausing-member.ts', how, String(PAUSE_MS), address)
+  const { flags } = new StallGroup()
+  const program = runProgramWith(flags, 'pausing-member.ts', how, String(PAUSE_MS), address)
+  onTestFinished(() => program.kill())
   if (how === 'stop') await wakeAfterPause(program)
   await program.line((line) => parse(line).type === 'calm')
   const code = await program.ended
@@ -38,13 +43,13 @@ async function livedThrough(how: 'block' | 'stop'): Promise<Line[]> {
 }
 
 async function wakeAfterPause(program: Program): Promise<void> {
-  const { child } = program
   await program.line((each) => parse(each).type === 'stopping')
-  await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
-  child.kill('SIGCONT')
+  // One signal could come too early, if the program stalls before it has stopped itself.
+  const waking = setInterval(() => program.signal('SIGCONT'), PAUSE_MS)
+  await program.line((each) => parse(each).type === 'pause').finally(() => clearInterval(waking))
 }
 
-describe.concurrent.each([
+describe.each([
   ['whose loop was blocked', 'block'],
   ['that was stopped by SIGSTOP and woken by SIGCONT', 'stop'],
 ] as const)('after a three-second pause, a process %s', (_what, how) => {

@@ -8,7 +8,12 @@ const bundled = await programs()
 
 /** Runs one of the programs that scripts/testing/programs.mjs bundles, which start much faster. */
 export function runProgram(file: string, ...args: string[]): Program {
-  const command = [process.execPath, join(bundled, `${parse(file).name}.js`), ...args]
+  return runProgramWith([], file, ...args)
+}
+
+/** Like `runProgram`, with flags for Node.js. */
+export function runProgramWith(flags: readonly string[], file: string, ...args: string[]): Program {
+  const command = [process.execPath, ...flags, join(bundled, `${parse(file).name}.js`), ...args]
   return new Process(command, { name: file })
 }
 

@@ -68,13 +68,14 @@ subscribe(channels.packetOut.name, (message) => {
 })
 
 function standStill(): void {
+  // The test's `StallGroup` hides every other stall from this process.
+  process.emit('deliberateStall')
   if (how === 'stop') {
     write({ type: 'stopping' })
     process.kill(process.pid, 'SIGSTOP')
     return
   }
-  const until = performance.now() + pauseMs
-  while (performance.now() < until);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs)
 }
 
 await paused
