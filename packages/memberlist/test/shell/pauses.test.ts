@@ -61,8 +61,7 @@ describe.each([
     const lines = await livedThrough(how)
     const pause = lines.findIndex(({ type }) => type === 'pause')
     expect(lines[pause].pausedMs).toBeGreaterThan(PAUSE_MS / 2)
-    const after = lines.slice(pause)
-    const verdicts = after.filter(({ type }) => type === 'suspect' || type === 'fail')
+    const verdicts = lines.filter(({ type }) => type === 'suspect' || type === 'fail')
     expect(verdicts).toEqual([])
     const healthAtPause = lines.findLast(
       ({ type }, index) => type === 'health' && index <= pause + 1,
