@@ -91,11 +91,13 @@ export class Statuses {
     if (!this.agrees(status)) this.disturbedAt = at.now
     // Before we conclude from equal checksums that we have caught up with this peer, ask it for a
     // fresh status. A status that we did not ask for may be old, because it may have been queued
-    // for an earlier process with our name.
-    const isUnsure = isSame && !peer.isCaughtUpWith && status.answerTo === 0
+    // for an earlier process with our name. That includes the answers to that process's questions.
+    const askedAt = status.answerTo - WANTS_EVIDENCE
+    const isOurAnswer = askedAt >= peer.firstStatusAt && askedAt <= at.now
+    const isUnsure = isSame && !peer.isCaughtUpWith && !isOurAnswer
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
-    const delayMs = at.now - (status.answerTo - WANTS_EVIDENCE)
+    const delayMs = at.now - askedAt
     if (status.answerTo > 0) peer.nextStatusAt = Math.min(peer.nextStatusAt, at.now + 2 * delayMs)
     if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MAX_CLOCK_DELAY_MS) {
       peer.answeredMs = this.core.time
@@ -167,6 +169,7 @@ export class Statuses {
 
   private sendStatus(peer: ReplicaPeer, wantsAnswer: boolean, answerTo = 0): void {
     const { at, state } = this.core
+    peer.firstStatusAt = Math.min(peer.firstStatusAt, Math.floor(at.now))
     this.core.send(peer.name, {
       type: 'status',
       sum: state.entries.total,

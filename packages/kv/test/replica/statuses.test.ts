@@ -1,7 +1,9 @@
+import { setImmediate } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { ReplicaDriver } from '../../src/driver/replica-driver.ts'
 import { defaultKvSettings } from '../../src/settings.ts'
+import { decodeMessage, encodeMessage } from '../../src/wire/message.ts'
 
 ignoreStalls()
 
@@ -42,6 +44,30 @@ it('a new replica counts as caught up only after a peer has answered its own sta
   b.hear(a.sent)
   expect([a.isCaughtUp(), b.isCaughtUp(), a.sent, b.sent]).toEqual([true, true, [], []])
 })
+
+it.each([
+  ['had run for longer', 60_000],
+  ['had only just started', -1],
+])(
+  'a restarted replica does not take a peer for empty from an answer to its predecessor, which %s',
+  async (_, laterMs) => {
+    await using a = await start('a', 'b')
+    await using b = await start('b', 'a')
+    // A question carries the uptime of the process that asks.
+    const { message } = decodeMessage(b.sent[0])
+    a.hear([encodeMessage({ ...message, question: message.question + laterMs })])
+    const answers = a.sent.splice(0)
+    await a.write('key')
+    b.hear(answers)
+    expect(b.isCaughtUp()).toBe(false)
+    while (!b.isCaughtUp()) {
+      a.hear(b.sent)
+      await setImmediate()
+      b.hear(a.sent)
+    }
+    expect(b.keyCount()).toBe(1)
+  },
+)
 
 it('a new replica receives all of a small store in the reply to its first sync request', async () => {
   await using a = await start('a', 'b')
