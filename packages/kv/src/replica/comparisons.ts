@@ -97,6 +97,11 @@ interface Comparison {
  * Only one comparison runs at a time, so that each write is fetched only once.
  */
 export class Comparisons {
+  /**
+   * The numbers of our requests, also those for a status, count from this random one. So we do not
+   * take an answer to an earlier process with our name for our own.
+   */
+  readonly requestBase: number
   private readonly core: ReplicaCore
   private readonly inbox: IncomingWrites
   private readonly absence: LongAbsence
@@ -116,7 +121,8 @@ export class Comparisons {
     this.core = core
     this.inbox = inbox
     this.absence = absence
-    this.requests = WANTS_EVIDENCE + core.random(2 ** 32)
+    this.requestBase = WANTS_EVIDENCE + core.random(2 ** 32)
+    this.requests = this.requestBase
   }
 
   /**

@@ -50,8 +50,6 @@ export class ReplicaPeer {
    * round would take a large share of a slow line.
    */
   nextStatusAt = 0
-  /** When we first sent the peer a status. An answer to an earlier request is not meant for us. */
-  firstStatusAt = Number.POSITIVE_INFINITY
   readonly answerSize = new AnswerSize()
   isPushing = false
   lastPushAt = Number.NEGATIVE_INFINITY

@@ -92,8 +92,8 @@ export class Statuses {
     // Before we conclude from equal checksums that we have caught up with this peer, ask it for a
     // fresh status. A status that we did not ask for may be old, because it may have been queued
     // for an earlier process with our name. That includes the answers to that process's questions.
-    const askedAt = status.answerTo - WANTS_EVIDENCE
-    const isOurAnswer = askedAt >= peer.firstStatusAt && askedAt <= at.now
+    const askedAt = status.answerTo - this.comparisons.requestBase
+    const isOurAnswer = askedAt >= 0 && askedAt <= at.now
     const isUnsure = isSame && !peer.isCaughtUpWith && !isOurAnswer
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
@@ -169,13 +169,12 @@ export class Statuses {
 
   private sendStatus(peer: ReplicaPeer, wantsAnswer: boolean, answerTo = 0): void {
     const { at, state } = this.core
-    peer.firstStatusAt = Math.min(peer.firstStatusAt, Math.floor(at.now))
     this.core.send(peer.name, {
       type: 'status',
       sum: state.entries.total,
       historySum: state.history.sum,
       clockMs: Math.max(0, Math.floor(at.wallMs)),
-      question: wantsAnswer ? WANTS_EVIDENCE + Math.floor(at.now) : 0,
+      question: wantsAnswer ? this.comparisons.requestBase + Math.floor(at.now) : 0,
       answerTo,
       evidence: answerTo >= WANTS_EVIDENCE ? { endSum: state.entries.endSum } : undefined,
     })

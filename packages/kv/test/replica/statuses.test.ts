@@ -2,14 +2,15 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { ReplicaDriver } from '../../src/driver/replica-driver.ts'
+import { systemRuntime } from '../../src/driver/runtime.ts'
 import { defaultKvSettings } from '../../src/settings.ts'
-import { decodeMessage, encodeMessage } from '../../src/wire/message.ts'
 
 ignoreStalls()
 
 /** A replica whose messages wait until the test delivers them. */
-async function start(name: string, other: string) {
-  const driver = await ReplicaDriver.open(defaultKvSettings, undefined)
+async function start(name: string, other: string, share = name === 'a' ? 0.1 : 0.9) {
+  const runtime = { ...systemRuntime, random: () => share }
+  const driver = await ReplicaDriver.open(defaultKvSettings, undefined, runtime)
   const sent: Uint8Array[] = []
   driver.start(name, (_member, message) => Promise.resolve(sent.push(message)))
   driver.present(other)
@@ -46,16 +47,15 @@ it('a new replica counts as caught up only after a peer has answered its own sta
 })
 
 it.each([
-  ['had run for longer', 60_000],
-  ['had only just started', -1],
+  ['higher', 0.75],
+  ['lower', 0.25],
 ])(
-  'a restarted replica does not take a peer for empty from an answer to its predecessor, which %s',
-  async (_, laterMs) => {
+  'a restarted replica does not take a peer for empty from an answer to its predecessor, whose numbers were %s',
+  async (_, share) => {
     await using a = await start('a', 'b')
-    await using b = await start('b', 'a')
-    // A question carries the uptime of the process that asks.
-    const { message } = decodeMessage(b.sent[0])
-    a.hear([encodeMessage({ ...message, question: message.question + laterMs })])
+    await using predecessor = await start('b', 'a', share)
+    await using b = await start('b', 'a', 0.5)
+    a.hear(predecessor.sent)
     const answers = a.sent.splice(0)
     await a.write('key')
     b.hear(answers)
