@@ -215,7 +215,6 @@ export class ReplicaState {
     if (isTooFarAhead(write, time)) return 'clock'
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
-    else if (!write.hasValue) return 'value-missing'
     // Ignore a tombstone that is old enough to be forgotten. Do not record it as received, because
     // the value that it removed may still reach us. `LongAbsence` can drop that value only if our
     // history shows that we have missed a write.
@@ -226,6 +225,9 @@ export class ReplicaState {
     const isGone = current?.hasValue !== true && this.history.has(write.origin.id, write.number)
     if (!isOver && isGone && (this.mayBeDeleted(write, time) || this.isAhead(write, time)))
       return 'deleted'
+    // This check comes last, because fetching a value that we then refuse would leave every
+    // comparison with its holder incomplete.
+    if (!isOver && !write.hasValue) return 'value-missing'
     if (!this.makeRoom(write.key, cost(write), current, time)) return 'full'
     this.own(write)
     this.replace(current?.isHeld === true ? current : undefined, write, time)

@@ -692,3 +692,35 @@ it('NumberRanges.countOutside counts the numbers that one set has and another la
     }),
   )
 })
+
+describe.each([8, 100_000])('Two members that each refuse a value of %i bytes', (bytes) => {
+  function pair() {
+    const world = new World(5, { tombstoneLifeMs: LIFE_MS })
+    const nodes = world.cluster(2)
+    world.run(1_000)
+    for (const key of ['k0', 'k1', 'k2']) nodes[0].write(key, Buffer.alloc(bytes))
+    world.run(LIFE_MS + 5_000)
+    return { world, nodes }
+  }
+
+  it('drop both values if they were deleted on the two sides of a long split', () => {
+    const { world, nodes } = pair()
+    world.partition((index) => index)
+    for (const [index, node] of nodes.entries()) node.write(`k${index}`, undefined)
+    world.run(LIFE_MS + 5_000)
+    world.heal()
+    world.run(150_000)
+    expect(counts(nodes)).toEqual([1, 1])
+  })
+
+  it('keep both values if they were only lost', () => {
+    const { world, nodes } = pair()
+    for (const [index, node] of nodes.entries()) {
+      node.crash()
+      node.disk.entries.delete(Buffer.from(`k${index}`).toString('hex'))
+    }
+    for (const node of nodes) node.restart()
+    world.run(150_000)
+    expect(counts(nodes)).toEqual([3, 3])
+  })
+})
