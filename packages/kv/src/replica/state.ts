@@ -303,6 +303,8 @@ export class ReplicaState {
   expireAgain(write: Write, time: number): void {
     const { key, keyBytes, stamp } = write
     if (!this.retention.isBehindHorizon(write, time)) return
+    // The same message may have brought a later write of the key.
+    if (this.entries.get(key)?.isLaterThan(write) === true) return
     if (!this.makeRoom(key, kvLimits.entryOverheadBytes + keyBytes, undefined, time)) return
     const fields = { key, isDelete: false, expiresAt: Math.floor(time), value: undefined }
     this.commit({ ...fields, stamp: stampAfter(stamp, 0) }, time)
