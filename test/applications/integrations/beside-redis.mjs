@@ -54,7 +54,9 @@ const hosts = {
     const io = new Server(http, { adapter })
     io.of('/a').on('connection', (socket) => {
       socket.data.profile = 'x'.repeat(1_000)
-      socket.on('count', async (answer) => answer((await io.of('/a').fetchSockets()).length))
+      socket.on('count', async (answer) =>
+        answer((await io.of('/a').timeout(60_000).fetchSockets()).length),
+      )
     })
     io.of('/b')
     const connect = () =>

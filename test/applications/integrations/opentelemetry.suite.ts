@@ -12,7 +12,7 @@ let mail: Program
 const spans = () => [web, stock, mail].flatMap(({ events }) => events)
 
 beforeAll(async () => {
-  const sdk = ['api@1.9', 'sdk-trace-node@2', 'sdk-metrics@2', 'instrumentation-http']
+  const sdk = ['api@1.9', 'sdk-trace-node@2', 'sdk-metrics@2', 'instrumentation-http@0.223']
   const installed = await installNpm(
     'opentelemetry',
     ...sdk.map((each) => `@opentelemetry/${each}`),
