@@ -60,7 +60,8 @@ export function bulk(context: Context): Checker {
       const { bulk: waits, now, running } = fleet
       const isSettled = unsettled() === undefined
       if (!isSettled) waits.drainedAt = Number.POSITIVE_INFINITY
-      else if (!waits.lines.some((line) => line.hasBacklog)) waits.drainedAt = Math.min(waits.drainedAt, now)
+      else if (!waits.lines.some((line) => line.hasBacklog))
+        waits.drainedAt = Math.min(waits.drainedAt, now)
       if (isSettled && waits.holder === undefined) waits.isLocked = false
       if (waits.isLocked) waits.lockedAt = now
       const lacking = running.filter(({ cluster }) => cluster.map('bulk').size < keys)

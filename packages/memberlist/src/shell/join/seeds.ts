@@ -164,9 +164,11 @@ export class Seeds {
       if (resolved === undefined) continue
       if (this.byEndpoint.size === 0) this.node.events.emitter.on('update', this.onArrival)
       const key = this.keyOf(resolved)
-      const seed =
-        this.byEndpoint.get(key) ??
-        this.seedAt(resolved, address, (moved ??= this.movedFrom(found)))
+      let seed = this.byEndpoint.get(key)
+      if (seed === undefined) {
+        moved ??= this.movedFrom(found)
+        seed = this.seedAt(resolved, address, moved)
+      }
       seed.listedUntil = Math.max(seed.listedUntil, listedUntil)
       seed.isListed ||= !this.saved.addresses.has(address)
       setNewest(this.byEndpoint, key, seed, limits.reconnectTargets)
