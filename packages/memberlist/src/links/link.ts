@@ -49,6 +49,8 @@ export class Peer {
   hasHungUp = false
   /** How many stalled links to the peer were replaced recently, and when the last one was. */
   stalls = { count: 0, at: 0 }
+  /** The id of the peer's process while it has not confirmed our padding, on whichever link. */
+  paddedInstanceId: string | undefined
   /** Whether we have already warned that the peer is unreachable. */
   isReported = false
   /** Whether we have already warned that the line to the peer is too slow. */

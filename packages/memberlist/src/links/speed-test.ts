@@ -27,6 +27,8 @@ type State = Running | { readonly name: 'paused'; readonly until: number }
 
 /** The link whose line is tested. */
 interface TestedLink {
+  readonly peer: { paddedInstanceId: string | undefined }
+  readonly instanceId: string
   readonly connection: { readonly pipe: Pipe }
   readonly window: LinkWindow
   probe(now: number): number
@@ -52,9 +54,11 @@ export class SpeedTest {
 
   /** Whether the next quick round trip will start an attempt. */
   isDue(now: number): boolean {
-    const { state } = this
+    const { state, link } = this
+    // Padding stalls every link on a path that drops large packets, where small messages would pass.
+    if (link.peer.paddedInstanceId === link.instanceId) return false
     const dueAt = state.name === 'running' ? Number.POSITIVE_INFINITY : state.until
-    return now >= dueAt && this.attempts < ATTEMPTS && this.link.window.isUnmeasured
+    return now >= dueAt && this.attempts < ATTEMPTS && link.window.isUnmeasured
   }
 
   /** A quick round trip shows that the peer is near, the line empty, and neither process busy. */
@@ -67,8 +71,9 @@ export class SpeedTest {
   probeAnswered(now: number, probe: number): void {
     const { state } = this
     if (state.name !== 'running' || probe < state.probe) return
-    const { window } = this.link
+    const { window, peer } = this.link
     const rounds = state.round + 1
+    peer.paddedInstanceId = undefined
     window.padded(now, 0)
     if (now - state.since > rounds * window.roundTripMs + ALLOWED_MS) this.pause(now, state)
     else if (rounds < ROUNDS.length) this.sendRound(now, state.since, rounds)
@@ -78,6 +83,7 @@ export class SpeedTest {
   private sendRound(now: number, since: number, round: number): void {
     const { link } = this
     link.connection.pipe.write(ROUNDS[round])
+    link.peer.paddedInstanceId = link.instanceId
     link.window.padded(now, ROUNDS[round].length)
     this.state = { name: 'running', since, round, probe: link.probe(now) }
   }

@@ -97,6 +97,40 @@ describe('the padding of a link', () => {
   })
 })
 
+describe('after padding has stalled a link, as it does on a path that drops large packets', () => {
+  function stalled() {
+    const line = near(LAN, { startMs: 0 })
+    const { network, a } = line
+    padUntil(line, 2_000)
+    const [end] = a.ends
+    network.setCut('a', 'b0', true)
+    line.msUntil(() => !end.isOpen)
+    network.setCut('a', 'b0', false)
+    return line
+  }
+
+  it('the next link carries small requests, and no padding', () => {
+    const { network, a, up } = stalled()
+    const before = up.carriedBytes
+    network.run(20_000)
+    a.ask('b0', 'one')
+    network.run(1_000)
+    expect(a.answers).toEqual(['one, says b0'])
+    expect(up.carriedBytes - before).toBeLessThan(2_000)
+  })
+
+  it("the link to the peer's next process is tested again", () => {
+    const { network, a, b } = stalled()
+    b.crash()
+    const next = network.start('b0')
+    next.sees('a')
+    next.subscribe('t')
+    network.run(20_000)
+    a.publish('t', 'first')
+    expect(leavesAtOnce({ network, a, b: next })).toBe(true)
+  })
+})
+
 describe('a shaper that lets the first kilobytes pass at full speed', () => {
   function shaped(passedBytes) {
     const line = near(LAN, { startMs: 0 })
