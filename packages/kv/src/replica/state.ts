@@ -383,7 +383,10 @@ export class ReplicaState {
    * forget a delete's tombstone after only an hour.
    */
   mayBeDeleted(write: Write, time: number): boolean {
-    return write.ms + minTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
+    if (write.ms + minTombstoneLifeMs(this.settings) <= time) return true
+    // `isOld` would take a value that is only announced for one that has expired.
+    const isAnnounced = !write.hasValue && !write.isOver(time)
+    return isAnnounced ? this.retention.isBehindHorizon(write, time) : this.isOld(write, time)
   }
 
   /**

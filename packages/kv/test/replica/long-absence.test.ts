@@ -724,3 +724,14 @@ describe.each([8, 100_000])('Two members that each refuse a value of %i bytes', 
     expect(counts(nodes)).toEqual([3, 3])
   })
 })
+
+it('A member fetches a recent large value although its history wrongly lists that write', () => {
+  const world = new World(5, { tombstoneLifeMs: 86_400_000 })
+  const [writer, reader] = world.cluster(2)
+  world.run(1_000)
+  const originId = writer.replica.state.self.id
+  reader.replica.state.history.merge([{ originId, numbers: new NumberRanges([1, 100]) }])
+  writer.write('k0', Buffer.alloc(700_000))
+  world.run(5_000)
+  expect(counts([writer, reader])).toEqual([1, 1])
+})
