@@ -72,6 +72,8 @@ await test('a prerelease gets the tag next, and leaves latest alone', async () =
 })
 
 const project = emptyProject()
+// The date that locks the checks' packages would hide those that we have just published.
+delete process.env.npm_config_before
 
 await test("the packages install by name, and the README's toolkit program works", async (context) => {
   npmInstall(project, ['hearsay', `--registry=${url}`])
