@@ -16,6 +16,7 @@ export const RELEASES: Readonly<Record<string, string>> = {
   '0.9': 'ecd77583',
   '0.10': '4af7550c',
   '0.11': 'b9683f9c',
+  '0.12': '7a27566d',
 }
 
 const newestFirst = Object.keys(RELEASES).reverse()
