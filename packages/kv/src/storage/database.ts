@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { join } from 'node:path'
+import { loadFailure } from '@hearsay/memberlist/internal'
 import type { ClassicLevel } from 'classic-level'
 import { KvError, lacksDescriptors } from '../errors.ts'
 import { reasonOf } from './disk.ts'
@@ -202,7 +203,8 @@ async function loadLevel(): Promise<typeof ClassicLevel> {
   } catch (cause) {
     throw new KvError(
       'ERR_KV_STORAGE',
-      'To keep a store on disk, install the package classic-level (npm install classic-level).',
+      loadFailure('classic-level', cause) ??
+        'To keep a store on disk, install the package classic-level (npm install classic-level).',
       { reason: 'package' },
       cause,
     )

@@ -31,7 +31,7 @@ import { freeBytes, roomText, roomToRepair } from './usage.ts'
  *
  * @throws KvError ERR_KV_STORAGE with `data.reason`: `in-use` by this or another process, `unusable`
  * (no permission, not a directory), `version` (a later hearsay wrote it), or `package` (classic-level is
- * not installed). Then the stored data has not changed.
+ * not installed, or fails to load). Then the stored data has not changed.
  */
 export function openStorage(
   directory: string,
