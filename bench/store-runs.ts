@@ -65,7 +65,7 @@ for (const [name, rival, title] of [
   const sorted = runs.map((run) => run[name]).sort((one, other) => leadOf(one) - leadOf(other))
   const { ours, theirs } = sorted[(sorted.length - 1) >> 1]
   const leads = sorted.map(leadOf)
-  report.keep(name, { ours, [rival]: theirs, leads })
+  report.keep(name, { ours, [rival]: theirs })
   const range = `${ratio(Math.min(...leads))} to ${ratio(Math.max(...leads))}`
   rows.push([title, whole(ours), whole(theirs), range])
 }

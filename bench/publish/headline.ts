@@ -17,15 +17,15 @@ const headlines: readonly Headline[] = [
     benchmark: 'crash',
     id: 'median, 1 of 5',
     unit: 's',
-    en: 'Library: 1 of 5 processes is killed, until all others know',
-    zh: '成员管理库：5 个进程中有 1 个被杀死，其余成员全部得知所需的时间',
+    en: 'Library: time to notice that 1 of 5 processes has crashed',
+    zh: '成员管理库：发现 5 个进程中有 1 个崩溃所需的时间',
   },
   {
     benchmark: 'crash',
     id: 'median, 20 of 60',
     unit: 's',
-    en: 'The same for 20 of 60',
-    zh: '同上，60 个中有 20 个被杀死',
+    en: 'Time to notice that 20 of 60 have crashed',
+    zh: '发现 60 个进程中有 20 个崩溃所需的时间',
   },
   {
     benchmark: 'memory',
@@ -37,8 +37,8 @@ const headlines: readonly Headline[] = [
   {
     benchmark: 'store-runs',
     id: 'durable',
-    en: 'Store: writes to two disks per CPU second, once warmed up',
-    zh: '存储：预热后每 CPU 秒写入两块磁盘的次数',
+    en: 'Store: writes saved to disk per second of CPU time',
+    zh: '存储：每秒 CPU 时间能落盘的写入次数',
   },
   {
     benchmark: 'store-backup',
@@ -50,14 +50,14 @@ const headlines: readonly Headline[] = [
   {
     benchmark: 'throughput',
     id: 'json',
-    en: 'Toolkit: small messages per second, 200 at once, to three subscribers',
-    zh: '工具包：每秒发给三个订阅者的小消息，每批 200 条',
+    en: 'Toolkit: small messages per second, in bursts',
+    zh: '工具包：成批发送时每秒的小消息数',
   },
   {
     benchmark: 'throughput',
     id: 'large',
-    en: 'The same with 64 KiB each, 20 at once',
-    zh: '同上，每条 64 KiB，每批 20 条',
+    en: 'Messages of 64 KiB per second, in bursts',
+    zh: '成批发送时每秒的 64 KiB 消息数',
   },
 ]
 
@@ -66,13 +66,11 @@ const words = {
     head: ['Measured', 'hearsay', 'Compared with', 'hearsay is'],
     better: (times: string) => `${times}× better`,
     worse: (times: string) => `**${times}× worse**`,
-    range: (least: string, most: string) => `${least} to ${most}× as fast`,
   },
   zh: {
     head: ['指标', 'hearsay', '对比对象', '结果'],
     better: (times: string) => `领先 ${times}×`,
     worse: (times: string) => `**落后 ${times}×**`,
-    range: (least: string, most: string) => `对方的 ${least} 至 ${most} 倍`,
   },
 }
 
@@ -99,9 +97,7 @@ function cellsOf(pair: Pair, { unit }: Headline, language: Language): string[] {
   const rounded = (value: number): string => (value < 10 ? value.toPrecision(2) : whole(value))
   const amount = (value: number): string => rounded(value) + (unit === undefined ? '' : ` ${unit}`)
   const lead = unit === undefined ? pair.ours / theirs : theirs / pair.ours
-  const { better, worse, range } = words[language]
+  const { better, worse } = words[language]
   const verdict = lead >= 1 ? better(rounded(lead)) : worse(rounded(1 / lead))
-  const { leads } = pair
-  const ofRuns = leads && range(Math.min(...leads).toFixed(2), Math.max(...leads).toFixed(2))
-  return [amount(pair.ours), `${rival}: ${amount(theirs)}`, ofRuns ?? verdict]
+  return [amount(pair.ours), `${rival}: ${amount(theirs)}`, verdict]
 }

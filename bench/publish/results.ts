@@ -16,11 +16,7 @@ const rivalNames = {
 type Rival = keyof typeof rivalNames
 
 /** The same figure for hearsay and for its rivals. */
-export type Pair = {
-  readonly ours: number
-  /** How many times better hearsay was in each run, if the figures are those of the median run. */
-  readonly leads?: readonly number[]
-} & Readonly<Partial<Record<Rival, number>>>
+export type Pair = { readonly ours: number } & Readonly<Partial<Record<Rival, number>>>
 
 /** What `Report.finish` writes. */
 export interface Results {
