@@ -47,10 +47,14 @@ export interface SystemResolverOptions {
 const systemLookups = new LookupQueue(systemClock, lookupAll)
 
 /**
- * Creates the default resolver. As in Go, a name with a dot is first looked up at the name servers,
- * which return all of its A and AAAA records (over TCP if they do not fit into a packet). If that
- * finds nothing, or the name has no dot, the system's lookup applies the hosts file and search
- * domains. (Go sends a single query of type ANY, which name servers need not answer any more.)
+ * Creates the default resolver. As in Go, a name with a dot is first looked up at the name servers.
+ * If that finds nothing, or the name has no dot, the system's lookup applies the hosts file and
+ * search domains.
+ *
+ * The queries for A and AAAA records go by UDP, and by TCP only if the answer is marked as
+ * truncated. Consul returns three records by UDP, and sets that mark only with `enable_truncate`.
+ * Go gets all of Consul's records, because it always asks by TCP. (Its single query has the type
+ * ANY, which name servers need not answer any more.)
  *
  * If the name servers are slow, both lookups run, and the first to find the name wins. For example,
  * `shop.default` resolves only with a search domain, and a name server without internet access
