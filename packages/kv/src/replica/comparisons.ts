@@ -274,7 +274,7 @@ export class Comparisons {
     for (const write of answer.writes) {
       const ours = write.isHeld || write.isOver(time) ? undefined : state.entries.get(write.key)
       if (ours !== undefined) current.ahead.add(ours)
-      if (!write.hasValue && !write.isOver(time)) this.core.sources.announced(peer, write)
+      if (write.isAnnounced(time)) this.core.sources.announced(peer, write)
     }
     current.taken += taken
     current.isWhole &&= isWhole && answer.isWhole

@@ -85,7 +85,7 @@ export class OwnWrites {
     if (this.state.history.has(write.origin.id, write.number)) return 'known'
     const best = this.runnersUp.get(write.key)
     if (best !== undefined && !write.isLaterThan(best)) return this.state.note(write)
-    if (!write.hasValue && !write.isOver(time)) return 'unsettled'
+    if (write.isAnnounced(time)) return 'unsettled'
     write.keepValue()
     this.runnersUp.set(write.key, write)
     return this.state.note(write)

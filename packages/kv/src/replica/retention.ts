@@ -155,6 +155,7 @@ export function isHorizon(write: Write): boolean {
   return write.isDelete && write.key === HORIZON_KEY
 }
 
+/** An announced value looks the same, so `ReplicaState.mayBeDeleted` tests for that first. */
 function isExpired(write: Write): boolean {
   return !write.hasValue && !write.isDelete
 }

@@ -227,7 +227,7 @@ export class ReplicaState {
       return 'deleted'
     // This check comes last, because fetching a value that we then refuse would leave every
     // comparison with its holder incomplete.
-    if (!isOver && !write.hasValue) return 'value-missing'
+    if (write.isAnnounced(time)) return 'value-missing'
     if (!this.makeRoom(write.key, cost(write), current, time)) return 'full'
     this.own(write)
     this.replace(current?.isHeld === true ? current : undefined, write, time)
@@ -274,12 +274,12 @@ export class ReplicaState {
     for (const write of [...this.entries.values()]) {
       if (!write.isHeld) continue
       const isVoid = isTooFarAhead(write, time)
-      if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
+      if (write.isTombstone && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
       // Our clock may still be ahead, so this repair may have to run again. It runs when
       // `discardedUntil` is too far in the future, but we have just reset that field. So raise
       // `discardedUntil` again for each entry that stays expired.
-      if (write.isHeld && !write.hasValue) this.endValue(write)
+      if (write.isHeld && write.isTombstone) this.endValue(write)
     }
     this.history.clear()
     for (const { origin, number } of this.entries.values()) this.history.hold(origin.id, number)
@@ -385,8 +385,8 @@ export class ReplicaState {
   mayBeDeleted(write: Write, time: number): boolean {
     if (write.ms + minTombstoneLifeMs(this.settings) <= time) return true
     // `isOld` would take a value that is only announced for one that has expired.
-    const isAnnounced = !write.hasValue && !write.isOver(time)
-    return isAnnounced ? this.retention.isBehindHorizon(write, time) : this.isOld(write, time)
+    if (write.isAnnounced(time)) return this.retention.isBehindHorizon(write, time)
+    return this.isOld(write, time)
   }
 
   /**
@@ -507,7 +507,7 @@ export class ReplicaState {
     this.entries.add(write, current)
     write.isBlind = write.isDelete && this.isBlind(write, current)
     this.hold(write, time)
-    if (wasListed && !write.hasValue) this.keys?.remove(write.key)
+    if (wasListed && write.isTombstone) this.keys?.remove(write.key)
     if (!wasListed && write.hasValue) this.keys?.add(write.key)
     this.save(write.key, write)
     this.checkRoom()
@@ -530,7 +530,7 @@ export class ReplicaState {
     this.history.hold(write.origin.id, write.number)
     write.isHeld = true
     this.count(write, cost(write), 1)
-    if (!write.hasValue) this.tombstones++
+    if (write.isTombstone) this.tombstones++
     if (write.isBlind) this.blindBytes += cost(write)
   }
 
@@ -539,7 +539,7 @@ export class ReplicaState {
     this.history.release(write.origin.id, write.number)
     write.isHeld = false
     this.count(write, -cost(write), -1)
-    if (!write.hasValue) this.tombstones--
+    if (write.isTombstone) this.tombstones--
     if (write.isBlind) this.blindBytes -= cost(write)
   }
 
