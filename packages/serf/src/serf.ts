@@ -434,7 +434,13 @@ export class Serf implements AsyncDisposable {
     const intent = engine.intend(performance.now(), 'leave')
     // Do not gossip our leave if another process has taken our name, because the cluster would
     // apply it to that process.
-    if (list.nameTakenBy === undefined) await this.spread(intent, remainingMs() / 2)
+    if (list.nameTakenBy === undefined) {
+      // Go's Serf reports a failure if memberlist's leave arrives before the intent. In a small
+      // cluster that leave goes to every member directly, so the intent has to do the same.
+      const peers = list.members.filter(({ local }) => !local)
+      if (peers.length < limits.toldDirectly) for (const peer of peers) this.send(peer, intent)
+      await this.spread(intent, remainingMs() / 2)
+    }
     clearInterval(this.reaper)
     engine.members.gone(performance.now(), this.local.name, true)
     await list.leave({ timeoutMs: remainingMs() }).finally(() => engine.outbox.close())

@@ -104,6 +104,29 @@ test('keys.list() returns as many keys as fit into a response, and says that the
   expect(message).toBe(`Only ${keys.length} of 40 keys are listed.`)
 })
 
+test('leave() sends its intent to every member directly, ahead of the leave of memberlist', async () => {
+  const [a, b] = await pair()
+  // With no broadcast, only the direct packet can carry the intent.
+  vi.spyOn(b.memberlist, 'broadcast').mockReturnValue({ finished: Promise.resolve('sent') })
+  const statusAtLeave = new Promise((resolve) => {
+    a.memberlist.once('message', () => queueMicrotask(() => resolve(a.member('b').status)))
+    a.memberlist.once('leave', () => resolve('left without an intent'))
+  })
+  await b.leave()
+  expect(await statusAtLeave).toBe('leaving')
+})
+
+test('leave() only gossips its intent in a cluster of more than 100', async () => {
+  const [a, b] = await pair()
+  const members = [b.memberlist.local, ...Array(100).fill(a.memberlist.local)]
+  vi.spyOn(b.memberlist, 'members', 'get').mockReturnValue(
+    members.map((each, index) => ({ ...each, local: index === 0 })),
+  )
+  const send = vi.spyOn(b.memberlist, 'send')
+  await b.leave()
+  expect(send).not.toHaveBeenCalled()
+})
+
 test.each([
   [1, undefined],
   [0, { host: '127.0.0.1', port: 1 }],
