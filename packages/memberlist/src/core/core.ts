@@ -7,8 +7,9 @@ import { Span } from '../wire/span.ts'
 import { Writer } from '../wire/writer.ts'
 import type { Effects, KnownMember } from './effects.ts'
 import { retransmitLimit } from './formulas.ts'
+import { OwnGossip } from './gossip/own-gossip.ts'
 import type { ChoosePartners } from './gossip/partners.ts'
-import { type BroadcastOutcome, TransmitLimitedQueue } from './gossip/queue.ts'
+import { type Finished, TransmitLimitedQueue } from './gossip/queue.ts'
 import type { Address, Source } from './packets/source.ts'
 import { AckHandlers } from './probe/ack-handlers.ts'
 import type { WatchStreams } from './probe/watch-streams.ts'
@@ -109,6 +110,7 @@ export class Core {
   readonly checkedVerdicts = new Set<number>()
   readonly recentReturns = new RecentReturns(this)
   readonly sync = new Sync(this)
+  readonly ownGossip = new OwnGossip(this)
   readonly ackHandlers: AckHandlers
   readonly builder: PacketBuilder
   /** Scratch space for the next message that is queued. */
@@ -127,6 +129,8 @@ export class Core {
    * called if we receive that ping ourselves.
    */
   namePing: { readonly sequence: number; cameBack(): void } | undefined
+  /** Whether a member has shown that it accepts us, by gossiping about us or pinging our name. */
+  isAccepted = false
   /** The time of the current call to the engine, in monotonic ms. */
   now = 0
   leaving = false
@@ -232,16 +236,12 @@ export class Core {
   }
 
   /** Queues the message in `writer` for gossip, replacing any older one about the same member. */
-  announce(subject: Name, finished?: (outcome: BroadcastOutcome) => void): void {
+  announce(subject: Name, finished?: Finished): void {
     const message = this.messages.copy(this.writer.bytes, 0, this.writer.position)
     this.membership.add(message, subject, finished)
   }
 
-  announceAlive(
-    record: NodeRecord,
-    incarnation: number,
-    finished?: (outcome: BroadcastOutcome) => void,
-  ): void {
+  announceAlive(record: NodeRecord, incarnation: number, finished?: Finished): void {
     const { name, address, port, meta, versionsOnWire } = record
     this.writer.reset()
     writeAlive(this.writer, incarnation, name.bytes, address, port, meta, versionsOnWire)

@@ -74,6 +74,7 @@ export type Timer =
    */
   | { readonly kind: 'suspicion'; readonly slot: number; readonly dueAt: number }
   | { readonly kind: 'gossip' }
+  | { readonly kind: 'news' }
   | { readonly kind: 'sync'; readonly dueAt: number }
 
 export interface Task {

@@ -5,13 +5,15 @@ import { Writer } from '../wire/writer.ts'
 import { exceededBounds } from './bounds.ts'
 import { Core, type CoreOptions } from './core.ts'
 import type { KnownMember, Probed, Timer } from './effects.ts'
+import { sendStateAndPing } from './gossip/direct.ts'
 import { Gossip } from './gossip/gossip.ts'
+import { OwnNews } from './gossip/own-news.ts'
 import type { BroadcastOutcome } from './gossip/queue.ts'
 import { Receiver, userMessage } from './packets/receiver.ts'
 import { beginPacket, CHECKSUM_VERSION, flush } from './packets/sender.ts'
 import { type Address, OURSELVES, type Source } from './packets/source.ts'
 import { Echo } from './probe/echo.ts'
-import { DirectPing, encodePing } from './probe/ping.ts'
+import { AwaitedAck, DirectPing, encodePing } from './probe/ping.ts'
 import { PingResponder } from './probe/ping-responder.ts'
 import { Prober } from './probe/probe.ts'
 import type { WatchReport, WatchStream } from './probe/watch-streams.ts'
@@ -26,7 +28,6 @@ import { type Name, NodeRecord } from './table/registry.ts'
 import { ALIVE } from './table/state.ts'
 import { AliveMessages } from './verdicts/alive.ts'
 import { declareDead } from './verdicts/dead.ts'
-import { sendLeaveNotice } from './verdicts/leave-notice.ts'
 import { accuseAgain, suspicionTimedOut } from './verdicts/suspect.ts'
 
 /**
@@ -51,6 +52,7 @@ export class Engine {
   private readonly pingResponder: PingResponder
   private readonly watches: Watches | undefined
   private readonly gossip: Gossip
+  private readonly news: OwnNews
   private readonly receiver: Receiver
 
   constructor(options: CoreOptions) {
@@ -62,6 +64,7 @@ export class Engine {
     const { watchStreams } = this.core
     this.watches = watchStreams && new Watches(this.core, watchStreams)
     this.gossip = new Gossip(this.core)
+    this.news = new OwnNews(this.core, this.alive.ownName)
     this.receiver = new Receiver(this.core, this.alive, this.pingResponder)
   }
 
@@ -122,6 +125,7 @@ export class Engine {
   packet(now: number, bytes: Uint8Array, host: string, port: number): void {
     this.core.now = now
     this.receiver.packet(bytes, host, port)
+    this.news.sendPending()
     this.watches?.arm()
     this.gossip.arm()
   }
@@ -129,6 +133,7 @@ export class Engine {
   timerFired(now: number, timer: Timer): void {
     this.core.now = now
     this.dispatch(timer)
+    this.news.sendPending()
     this.watches?.arm()
     this.gossip.arm()
   }
@@ -227,7 +232,7 @@ export class Engine {
    */
   beginPushPull(join: boolean, userState: Uint8Array | undefined): PushPull {
     if (join) this.core.sync.joinSent()
-    return new PushPull(this.core, this.digestOfTable, join, userState)
+    return new PushPull(this.core, this.digestOfTable, this.news, join, userState)
   }
 
   /** Begins our reply to a peer's push/pull. Call this before applying the peer's message. */
@@ -315,19 +320,30 @@ export class Engine {
     new Echo(this.core, to, ended)
   }
 
-  /** Changes our metadata and gossips it with the next incarnation. */
-  updateMeta(now: number, meta: Uint8Array, finished: (outcome: BroadcastOutcome) => void): void {
+  /** Changes our metadata, and spreads it with the next incarnation. */
+  updateMeta(now: number, meta: Uint8Array): void {
     const { name, address, port, versions, host } = this.core.selfRecord
-    this.describe(now, NodeRecord.of(name, address, port, meta, versions, host), finished)
+    this.describe(now, NodeRecord.of(name, address, port, meta, versions, host))
+    this.news.changed()
+  }
+
+  /**
+   * Calls `finished` once the latest change of our metadata, or newer ones, have been gossiped the
+   * full number of times. The caller has to end the wait with the function that is returned.
+   */
+  awaitMeta(finished: () => void): () => void {
+    // While another process holds our name, we gossip nothing about ourselves.
+    if (this.core.nameHolder !== undefined) finished()
+    return this.core.ownGossip.wait(finished)
   }
 
   /** Changes our advertised address and gossips it with the next incarnation. */
   move(now: number, address: Uint8Array, host: string): void {
     const { name, port, meta, versions } = this.core.selfRecord
-    this.describe(now, NodeRecord.of(name, address, port, meta, versions, host), () => undefined)
+    this.describe(now, NodeRecord.of(name, address, port, meta, versions, host))
   }
 
-  /** Announces by gossip that this member is leaving. Probing and gossip continue until `stop`. */
+  /** Announces that this member is leaving. Probing and gossip continue until `stop`. */
   leave(now: number, finished: (outcome: BroadcastOutcome) => void): void {
     const { core } = this
     core.now = now
@@ -335,16 +351,20 @@ export class Engine {
     this.watches?.end()
     const incarnation = core.members.incarnation(core.self)
     declareDead(core, core.self, incarnation, core.selfSpan, OURSELVES, { finished })
+    this.news.left()
     this.gossip.arm()
   }
 
   /**
-   * After `leave`, tells one member directly. `confirmed` must not call the engine. The caller has
-   * to end the wait with the function that is returned.
+   * After `leave`, tells one member again, and asks it to confirm. `confirmed` must not call the
+   * engine. The caller has to end the wait with the function that is returned.
    */
   sendLeave(now: number, to: NodeRecord, confirmed: () => void): () => void {
-    this.core.now = now
-    return sendLeaveNotice(this.core, to, confirmed)
+    const { core } = this
+    core.now = now
+    const ack = new AwaitedAck(core, confirmed)
+    sendStateAndPing(core, core.self, to, ack.sequence)
+    return () => ack.end()
   }
 
   get self(): KnownMember {
@@ -423,16 +443,12 @@ export class Engine {
     return exceededBounds(this.core)
   }
 
-  private describe(
-    now: number,
-    record: NodeRecord,
-    finished: (outcome: BroadcastOutcome) => void,
-  ): void {
+  private describe(now: number, record: NodeRecord): void {
     const { core } = this
     core.now = now
     const previous = core.selfRecord
     core.members.setRecord(core.self, record)
-    raiseIncarnation(core, core.members.incarnation(core.self), finished)
+    raiseIncarnation(core, core.members.incarnation(core.self))
     core.effects.emit({ type: 'update', member: this.self, previous })
     this.gossip.arm()
   }
@@ -456,6 +472,9 @@ export class Engine {
         return
       case 'gossip':
         this.gossip.tick()
+        return
+      case 'news':
+        this.news.timerFired()
         return
       case 'sync':
         core.sync.timerFired(timer.dueAt)

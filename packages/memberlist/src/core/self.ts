@@ -1,6 +1,5 @@
 import type { Core } from './core.ts'
 import { isPlausibleIncarnation, MAX_STREAM_INCARNATION } from './formulas.ts'
-import type { BroadcastOutcome } from './gossip/queue.ts'
 import { isProven, type Source } from './packets/source.ts'
 import { NodeRecord } from './table/registry.ts'
 import { ALIVE } from './table/state.ts'
@@ -48,10 +47,9 @@ export function startSelf(core: Core, self: SelfDescription): void {
   announceSelf(core)
 }
 
-export function announceSelf(core: Core, finished?: (outcome: BroadcastOutcome) => void): void {
-  if (core.nameHolder === undefined) {
-    core.announceAlive(core.selfRecord, core.members.incarnation(core.self), finished)
-  } else finished?.('shed')
+export function announceSelf(core: Core): void {
+  if (core.nameHolder !== undefined) return
+  core.announceAlive(core.selfRecord, core.members.incarnation(core.self), core.ownGossip.dequeued)
 }
 
 /**
@@ -59,14 +57,10 @@ export function announceSelf(core: Core, finished?: (outcome: BroadcastOutcome) 
  * process holds our name. At the highest 32-bit value, the incarnation stays the same, or wraps
  * around under Go's rules.
  */
-export function raiseIncarnation(
-  core: Core,
-  incarnation: number,
-  finished?: (outcome: BroadcastOutcome) => void,
-): void {
+export function raiseIncarnation(core: Core, incarnation: number): void {
   const next = core.rules.beyondGo ? Math.min(incarnation + 1, HIGHEST) : (incarnation + 1) >>> 0
   core.members.setIncarnation(core.self, next)
-  announceSelf(core, finished)
+  announceSelf(core)
 }
 
 /**

@@ -18,11 +18,12 @@ export async function updateOwnMeta(
   checkTimeout(timeoutMs)
   const doing = 'Gossiping the new metadata'
   if (signal?.aborted) throw abortedError(signal, doing)
-  const gossiped = new Promise<unknown>((resolve) => {
-    node.engine.updateMeta(node.clock.now(), joinMeta(bytes, speaks), resolve)
-  })
+  node.engine.updateMeta(node.clock.now(), joinMeta(bytes, speaks))
+  let endWait: (() => void) | undefined
+  const gossiped = new Promise<void>((resolve) => (endWait = node.engine.awaitMeta(resolve)))
   const timeoutText = `The new metadata is set, but gossiping it did not finish within ${timeoutMs} ms. It continues to spread.`
-  await untilAborted(untilGossiped(node, gossiped, timeoutMs, timeoutText), signal, doing)
+  const finished = untilGossiped(node, gossiped, timeoutMs, timeoutText).finally(endWait)
+  await untilAborted(finished, signal, doing)
 }
 
 /** Adds capabilities to the record that this member appends to its metadata. */
@@ -31,5 +32,5 @@ export function announce(node: MemberlistNode, more: Optional<Speaks>): void {
   const speaks = { ...former, ...more, map: more.map ?? former?.map ?? false }
   const room = metaRoom(node.prepared)
   checkMeta(meta, speaks, room)
-  node.engine.updateMeta(node.clock.now(), joinMeta(meta, speaks, room), () => undefined)
+  node.engine.updateMeta(node.clock.now(), joinMeta(meta, speaks, room))
 }

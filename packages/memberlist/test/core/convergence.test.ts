@@ -106,7 +106,7 @@ class Scene {
       const victim = nodes[each.victim]
       target.whenAwake(() => target.hear([forged(each, victim, target.incarnation(victim.name))]))
     } else if (each.kind === 'meta') {
-      target.engine.updateMeta(world.now, Buffer.from(String(world.now)), () => undefined)
+      target.engine.updateMeta(world.now, Buffer.from(String(world.now)))
     } else {
       if (each.kind === 'leave') {
         target.engine.leave(world.now, () => undefined)

@@ -120,6 +120,7 @@ describe('leaving', () => {
 
   it('completes once the leave message has been sent as often as the retransmit limit requires', () => {
     const { me, world, outcomes } = leaving()
+    expect(me.sent(), 'the direct packets, which do not count').toHaveLength(3)
     world.run(200)
     expect(outcomes).toEqual([])
     world.run(400)
@@ -181,18 +182,15 @@ describe('leaving', () => {
 describe('updating the local member', () => {
   it('gossips new metadata with the next incarnation, and emits an update event', () => {
     const { me, world } = solo({ meta: 'old' })
-    const outcomes: BroadcastOutcome[] = []
     me.hear([alive('a')])
     me.told()
     me.core.membership.clear()
-    me.engine.updateMeta(world.now, Buffer.from('new'), (outcome) => outcomes.push(outcome))
+    me.engine.updateMeta(world.now, Buffer.from('new'))
     expect(me.incarnation()).toBe(101)
     expect(me.told()).toEqual(['update me'])
     expect(me.queued()).toMatchObject([
       { type: 'alive', node: 'me', incarnation: 101, meta: 'new' },
     ])
-    world.run(2_000)
-    expect(outcomes).toEqual(['sent'])
   })
 
   it('gossips a new address with the next incarnation, and emits an update event', () => {
@@ -206,16 +204,14 @@ describe('updating the local member', () => {
 
   it('replaces an earlier update that is still queued', () => {
     const { me } = solo()
-    const outcomes: string[] = []
-    me.engine.updateMeta(0, Buffer.from('1'), (outcome) => outcomes.push(`1 ${outcome}`))
-    me.engine.updateMeta(0, Buffer.from('2'), (outcome) => outcomes.push(`2 ${outcome}`))
-    expect(outcomes).toEqual(['1 replaced'])
+    me.engine.updateMeta(0, Buffer.from('1'))
+    me.engine.updateMeta(0, Buffer.from('2'))
     expect(me.queued()).toMatchObject([{ incarnation: 102, meta: '2' }])
   })
 
   it('puts the new metadata into later refutations', () => {
     const { me } = solo({ meta: 'old' })
-    me.engine.updateMeta(0, Buffer.from('new'), () => undefined)
+    me.engine.updateMeta(0, Buffer.from('new'))
     me.hear([suspect('me', 101, 'a')])
     expect(me.queued()).toMatchObject([{ incarnation: 102, meta: 'new' }])
   })
@@ -223,7 +219,7 @@ describe('updating the local member', () => {
   it('reaches every member of the cluster', () => {
     const world = new World(4)
     const nodes = world.cluster(['a', 'b', 'c', 'd', 'e', 'f'])
-    nodes[2].engine.updateMeta(world.now, Buffer.from('new'), () => undefined)
+    nodes[2].engine.updateMeta(world.now, Buffer.from('new'))
     world.run(3_000)
     for (const node of nodes) {
       const record = node.core.members.record(node.slot('c'))

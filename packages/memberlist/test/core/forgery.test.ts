@@ -230,7 +230,7 @@ describe('forged metadata that has the same incarnation as a later, genuine upda
     const [a, b, c] = nodes
     world.partition([c], [a, b])
     a.hear([alive('c', { incarnation: c.incarnation() + 1, host: c.host, meta: 'forged' })])
-    c.engine.updateMeta(world.now, Buffer.from('new'), () => undefined)
+    c.engine.updateMeta(world.now, Buffer.from('new'))
     world.run(2_000)
     world.heal()
     expect([a.incarnation('c'), meta(a, 'c')]).toEqual([c.incarnation(), 'forged'])

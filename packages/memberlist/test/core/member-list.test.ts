@@ -36,7 +36,7 @@ describe('the cached list of present members', () => {
         if (kind === 'suspect') me.hear([suspect(name, incarnation, from)])
         if (kind === 'fail') me.hear([dead(name, incarnation, from)])
         if (kind === 'leave') me.hear([dead(name, incarnation, name)])
-        if (kind === 'meta') me.engine.updateMeta(world.now, bytes(from), () => undefined)
+        if (kind === 'meta') me.engine.updateMeta(world.now, bytes(from))
         if (kind === 'stall') me.engine.stalled(world.now, 500)
         if (kind === 'wait') world.run(3_000)
         if (kind === 'forget')
@@ -47,7 +47,7 @@ describe('the cached list of present members', () => {
         if (kind === 'probed' && me.slot(name) >= 0) {
           members.setRoundTrip(me.slot(name), world.now + 1)
           // A round-trip time appears in the list with the next change of any member.
-          me.engine.updateMeta(world.now, bytes(from), () => undefined)
+          me.engine.updateMeta(world.now, bytes(from))
         }
         if (isRead) expect(snapshots.presentMembers()).toEqual(expected())
       }

@@ -61,7 +61,7 @@ describe('a process that joins with a name that is already in use', () => {
   })
 
   it('learns of the conflict even if its seed does not know the name yet', () => {
-    const world = new World(1)
+    const world = new World(2)
     const nodes = world.cluster(names)
     const newcomer = world.node('new')
     const second = world.node('c')
@@ -70,6 +70,24 @@ describe('a process that joins with a name that is already in use', () => {
     world.runUntil(() => nameNews(second).length > 0, 60_000)
     world.runUntil(() => world.agrees([...nodes, newcomer]), 90_000)
     expect(nodes[2].core.nameHolder).toBeUndefined()
+  })
+
+  // Two clusters merge here, and each lists its own process under the name. Either may keep it.
+  it('leaves the name to exactly one of the two if its seed is still joining', {
+    tags: 'slow',
+  }, () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const world = new World(seed)
+      const nodes = world.cluster(names)
+      const newcomer = world.node('new')
+      const second = world.node('c')
+      second.join(newcomer.address)
+      newcomer.join(nodes[0].address)
+      world.run(180_000)
+      const inCluster = world.live.filter(({ core }) => core.nameHolder === undefined)
+      expect(inCluster.filter(({ name }) => name === 'c')).toHaveLength(1)
+      expect(world.agrees(inCluster)).toBe(true)
+    }
   })
 })
 

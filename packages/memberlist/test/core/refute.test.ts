@@ -154,7 +154,7 @@ describe('a message about us with an extremely high incarnation', () => {
     me.core.members.setIncarnation(me.core.self, 0xfffffffe)
     for (let time = 0; time < 5; time++) me.hear([suspect('me', 0xffffffff, 'b')])
     expect(me.incarnation()).toBe(0xffffffff)
-    me.engine.updateMeta(0, new Uint8Array(1), () => undefined)
+    me.engine.updateMeta(0, new Uint8Array(1))
     expect(me.incarnation()).toBe(0xffffffff)
   })
 })

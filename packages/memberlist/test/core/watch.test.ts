@@ -179,7 +179,7 @@ describe('crash detection', () => {
       links: { port: 1, lowest: 1, highest: 1 },
     })
     meta[meta.length - 8] &= ~4
-    old.engine.updateMeta(ring.world.now, meta, () => undefined)
+    old.engine.updateMeta(ring.world.now, meta)
     ring.world.run(2_000)
     ring.kill(b)
     ring.world.run(4_000)

@@ -4,7 +4,7 @@ import type { Name } from '../table/registry.ts'
 /** How a broadcast ended: sent the full number of times, replaced by a newer one, or dropped. */
 export type BroadcastOutcome = 'sent' | 'replaced' | 'shed'
 
-type Finished = (outcome: BroadcastOutcome) => void
+export type Finished = (outcome: BroadcastOutcome, transmits: number) => void
 
 interface Broadcast {
   readonly id: number
@@ -127,7 +127,7 @@ export class TransmitLimitedQueue {
     this.tiers.length = 0
     this.totalBytes = 0
     this.shed += all.length
-    for (const { finished } of all) finished?.('shed')
+    for (const { finished, transmits } of all) finished?.('shed', transmits)
   }
 
   /** Drops the broadcasts that are too long for any packet, which would otherwise stay forever. */
@@ -164,7 +164,7 @@ export class TransmitLimitedQueue {
   private finish(broadcast: Broadcast, outcome: BroadcastOutcome): void {
     this.all.delete(broadcast.key)
     this.totalBytes -= broadcast.message.length
-    broadcast.finished?.(outcome)
+    broadcast.finished?.(outcome, broadcast.transmits)
   }
 }
 

@@ -65,7 +65,9 @@ export class PingResponder {
       writeAck(writer, ping.sequence, undefined)
     }
     send(core, to, isTrusted)
-    if (isTrusted && ping.node.length > 0) core.sync.pingedBy(to, ping.sourceNode)
+    if (!isTrusted || ping.node.length === 0) return
+    core.isAccepted = true
+    core.sync.pingedBy(to, ping.sourceNode)
   }
 
   /**

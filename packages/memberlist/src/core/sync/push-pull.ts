@@ -1,6 +1,7 @@
 import type { AliveView } from '../../wire/alive.ts'
 import { EMPTY } from '../../wire/span.ts'
 import type { Core } from '../core.ts'
+import type { OwnNews } from '../gossip/own-news.ts'
 import type { Address } from '../packets/source.ts'
 import type { NodeRecord } from '../table/registry.ts'
 import { DEAD, LEFT } from '../table/state.ts'
@@ -27,6 +28,8 @@ import type { StateMerge } from './state-merge.ts'
 export class PushPull {
   readonly request: StateEncoder
   private readonly core: Core
+  /** Set if this push/pull is a join. */
+  private readonly news: OwnNews | undefined
   /**
    * The digest of our table that we sent, from which `followUp` finds the entries that the peer
    * lacks. It is undefined if we sent the whole table, or once `followUp` has been called.
@@ -35,9 +38,11 @@ export class PushPull {
   /** Whether our entry is newer than the peer's, for each member that the peer sent, by slot. */
   private readonly isOursNewer = new Map<number, boolean>()
 
-  constructor(core: Core, own: Digest, join: boolean, given: Uint8Array | undefined) {
+  constructor(core: Core, own: Digest, news: OwnNews, join: boolean, given?: Uint8Array) {
     const userState = given ?? EMPTY
     this.core = core
+    this.news = join ? news : undefined
+    this.news?.joinSent()
     if (join || !core.rules.beyondGo) {
       this.request = new StateEncoder(core, { join, userState })
       return
@@ -89,6 +94,7 @@ export class PushPull {
   ended(now: number, by: Address, durationMs: number): void {
     this.core.now = now
     this.core.sync.answered(by, durationMs)
+    this.news?.joinAnswered(by)
   }
 
   /**

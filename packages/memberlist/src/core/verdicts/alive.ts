@@ -159,6 +159,7 @@ function acceptAboutSelf(
   incarnation: number,
   source: Source,
 ): void {
+  if (source.via === 'packet') core.isAccepted = true
   const known = core.members.incarnation(core.self)
   if (incarnation < known) return
   if (incarnation === known && isSameRecord(record, core.selfRecord)) return

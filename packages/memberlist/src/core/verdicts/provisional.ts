@@ -1,12 +1,9 @@
 import { limits } from '../../limits.ts'
-import { writeDead } from '../../wire/accusation.ts'
-import { writeAlive } from '../../wire/alive.ts'
-import type { Writer } from '../../wire/writer.ts'
 import type { Core } from '../core.ts'
 import type { Task } from '../effects.ts'
 import { suspicionTimeoutMs } from '../formulas.ts'
-import { beginPacket, CHECKSUM_VERSION, flush, send } from '../packets/sender.ts'
-import { AwaitedAck, encodePing } from '../probe/ping.ts'
+import { pickRecipients, sendState, sendStateAndPing } from '../gossip/direct.ts'
+import { AwaitedAck } from '../probe/ping.ts'
 import type { NodeRecord } from '../table/registry.ts'
 import { ALIVE, DEAD } from '../table/state.ts'
 
@@ -69,19 +66,15 @@ export class ProvisionalVerdict implements Task {
   }
 
   private constructor(core: Core, slot: number, forMs: number, isOurs: boolean) {
-    const { members, settings, self } = core
+    const { members, settings } = core
     this.core = core
     this.record = members.record(slot)
     this.incarnation = members.incarnation(slot)
     this.intervalMs = isOurs ? REPEAT_MS : Math.max(REPEAT_MS, settings.probeIntervalMs)
     this.leftMs = forMs
     if (!isOurs) return
-    const drawn: number[] = []
-    members.pick('gossip-target', limits.toldDirectly, drawn, (each) => {
-      return each !== self && !members.isGone(each)
-    })
-    this.recipients = drawn.map((each) => members.record(each))
-    this.sendToRecipients((writer) => this.writeVerdict(writer))
+    this.recipients = pickRecipients(core)
+    sendState(core, slot, this.recipients)
   }
 
   timedOut(): void {
@@ -91,40 +84,19 @@ export class ProvisionalVerdict implements Task {
     const state = slot < 0 ? undefined : members.state(slot)
     this.ack?.end()
     if (state === DEAD && members.incarnation(slot) === this.incarnation && this.leftMs > 0) {
-      this.repeat()
+      this.repeat(slot)
       return
     }
     this.isOver = true
     core.provisionalVerdicts--
-    if (state !== ALIVE) return
-    const { name, address, port, meta, versionsOnWire } = members.record(slot)
-    const incarnation = members.incarnation(slot)
-    this.sendToRecipients((writer) => {
-      writeAlive(writer, incarnation, name.bytes, address, port, meta, versionsOnWire)
-    })
+    if (state === ALIVE) sendState(core, slot, this.recipients)
   }
 
-  private repeat(): void {
+  private repeat(slot: number): void {
     const { core, record, intervalMs } = this
     this.leftMs -= intervalMs
     core.effects.setTimer({ kind: 'repeat-verdict', task: this }, intervalMs)
     this.ack = new AwaitedAck(core, () => undefined)
-    const writer = beginPacket(core)
-    this.writeVerdict(writer)
-    if (!core.builder.addWritten()) return
-    encodePing(core, writer, this.ack.sequence, record.name.bytes)
-    send(core, record, false)
-  }
-
-  private sendToRecipients(write: (writer: Writer) => void): void {
-    const { core } = this
-    for (const member of this.recipients) {
-      write(beginPacket(core))
-      if (core.builder.addWritten()) flush(core, member, member.protocolMax >= CHECKSUM_VERSION)
-    }
-  }
-
-  private writeVerdict(writer: Writer): void {
-    writeDead(writer, this.incarnation, this.record.name.bytes, this.core.selfRecord.name.bytes)
+    sendStateAndPing(core, slot, record, this.ack.sequence)
   }
 }

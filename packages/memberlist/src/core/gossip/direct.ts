@@ -1,0 +1,51 @@
+import { limits } from '../../limits.ts'
+import { writeDead } from '../../wire/accusation.ts'
+import { writeAlive } from '../../wire/alive.ts'
+import type { Core } from '../core.ts'
+import { beginPacket, CHECKSUM_VERSION, flush, send } from '../packets/sender.ts'
+import { encodePing } from '../probe/ping.ts'
+import type { NodeRecord } from '../table/registry.ts'
+import { LEFT } from '../table/state.ts'
+
+// Gossip takes several rounds, and can miss a member. These functions send a member's state straight
+// to the members that need it. They use the ordinary alive and dead messages, which Go understands.
+
+/** The other members that are alive or suspected, or a random `limits.toldDirectly` of them. */
+export function pickRecipients({ members, self }: Core): NodeRecord[] {
+  const slots: number[] = []
+  const isPresentPeer = (slot: number): boolean => slot !== self && !members.isGone(slot)
+  members.pick('gossip-target', limits.toldDirectly, slots, isPresentPeer)
+  return slots.map((slot) => members.record(slot))
+}
+
+/** Sends each recipient one packet with the state of the member in `slot`. */
+export function sendState(core: Core, slot: number, recipients: readonly NodeRecord[]): void {
+  for (const to of recipients) {
+    beginPacket(core)
+    if (addState(core, slot)) flush(core, to, to.protocolMax >= CHECKSUM_VERSION)
+  }
+}
+
+/**
+ * Sends the state of the member in `slot`, with a ping behind it in the same packet. A hearsay
+ * member handles the two in order, so its ack proves that it has the state.
+ */
+export function sendStateAndPing(core: Core, slot: number, to: NodeRecord, sequence: number): void {
+  const writer = beginPacket(core)
+  addState(core, slot)
+  encodePing(core, writer, sequence, to.name.bytes)
+  send(core, to, false)
+}
+
+/** Adds an alive or dead message to the packet, and returns whether it did. */
+function addState({ members, builder, self, selfRecord, nameHolder }: Core, slot: number): boolean {
+  // If another running process uses our name, a message about us would apply to that process too.
+  if (slot === self && nameHolder !== undefined) return false
+  const { name, address, port, meta, versionsOnWire } = members.record(slot)
+  const incarnation = members.incarnation(slot)
+  if (members.isGone(slot)) {
+    const accuser = members.state(slot) === LEFT ? name : selfRecord.name
+    writeDead(builder.writer, incarnation, name.bytes, accuser.bytes)
+  } else writeAlive(builder.writer, incarnation, name.bytes, address, port, meta, versionsOnWire)
+  return builder.addWritten()
+}

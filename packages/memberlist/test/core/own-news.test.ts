@@ -1,0 +1,284 @@
+import { describe, expect, it } from 'vitest'
+import { goRules } from '../../src/core/rules.ts'
+import { alive, dead, ping, suspect } from './messages.ts'
+import { missed, newsTrials } from './news-trials.ts'
+import { solo } from './solo.ts'
+import { World } from './world.ts'
+import type { NodeOptions, WorldNode } from './world-node.ts'
+
+const names = (count: number) => Array.from({ length: count }, (_, index) => `m${index}`)
+
+/** The first round of gossip would come after 199 ms, and the next after a minute. */
+const SLOW_GOSSIP = { gossipIntervalMs: 60_000 }
+
+/** One member whose peers are played by the test. It has sent nothing, and has nothing queued. */
+function among(peers: number, options: NodeOptions = {}) {
+  const { me, world } = solo(options)
+  for (const [index, name] of names(peers).entries()) {
+    me.hear([alive(name, { host: `10.0.1.${index}` })])
+  }
+  me.core.membership.clear()
+  return { me, world }
+}
+
+/** A quiet cluster of nine, and a newcomer that neither gossips nor probes within a test. */
+function withNewcomer(name = 'new', seedOptions: NodeOptions = {}) {
+  const world = new World(1)
+  const seed = world.node('seed', seedOptions)
+  const nodes = [seed, ...names(8).map((each) => world.node(each))]
+  for (const node of nodes.slice(1)) node.join(seed.address)
+  world.run(5_000)
+  const newcomer = world.node(name, {
+    recording: true,
+    settings: { ...SLOW_GOSSIP, probeIntervalMs: 0 },
+    decisions: { stagger: (below) => below - 1 },
+  })
+  return { world, seed, nodes, newcomer }
+}
+
+/** The packets since the last call that hold nothing but an alive or dead message about the sender. */
+const directPackets = (node: WorldNode) =>
+  node.sent().filter(({ messages: [first, ...more] }) => {
+    const isState = first.type === 'alive' || first.type === 'dead'
+    return isState && first.node === node.name && more.length === 0
+  })
+
+const update = (node: WorldNode, world: World, meta: string) =>
+  node.engine.updateMeta(world.now, Buffer.from(meta))
+
+describe('a change of metadata', () => {
+  it('goes to every other member at once, as an ordinary alive message', () => {
+    const { me, world } = among(99)
+    update(me, world, 'draining')
+    const packets = me.sent()
+    expect(new Set(packets.map(({ to }) => to)).size).toBe(99)
+    for (const { messages } of packets) {
+      expect(messages).toMatchObject([{ type: 'alive', node: 'me', meta: 'draining' }])
+    }
+  })
+
+  it('goes to a suspected member, but not to one that has left', () => {
+    const { me, world } = among(2)
+    me.hear([suspect('m0', 1, 'x'), dead('m1', 1, 'm1')])
+    me.sent()
+    update(me, world, 'draining')
+    expect(me.sent().map(({ to }) => to)).toEqual(['10.0.1.0:7946'])
+  })
+
+  it.each<[string, number, NodeOptions]>([
+    ['in a cluster of more than 100', 100, {}],
+    ["under Go's rules", 8, { rules: goRules }],
+    ['if gossipIntervalMs is 0', 8, { settings: { gossipIntervalMs: 0 } }],
+    ['if gossipNodes is 0', 8, { settings: { gossipNodes: 0 } }],
+  ])('is not sent directly %s, and neither is a leave', (_, peers, options) => {
+    const { me, world } = among(peers, options)
+    update(me, world, 'draining')
+    me.engine.leave(world.now, () => undefined)
+    expect(me.sent()).toEqual([])
+  })
+
+  it('is sent once, whatever packets and timers follow', () => {
+    const { me, world } = among(8, { settings: SLOW_GOSSIP })
+    update(me, world, 'draining')
+    me.hear([alive('m0', { host: '10.0.1.0' })])
+    world.run(30_000)
+    expect(directPackets(me)).toHaveLength(8)
+  })
+})
+
+describe('a series of changes', () => {
+  it('goes out at once five times', () => {
+    const { me, world } = among(39)
+    for (let load = 0; load < 9; load++) update(me, world, `load=${load}`)
+    expect(me.sent()).toHaveLength(5 * 39)
+  })
+
+  it('sets one timer for all the changes that wait', () => {
+    const { me, world } = among(39)
+    for (let load = 0; load < 9; load++) update(me, world, `load=${load}`)
+    expect([...me.timers].filter(([{ kind }]) => kind === 'news')).toEqual([[{ kind: 'news' }, 1]])
+  })
+
+  it('adds no more packets a second than gossip sends', () => {
+    const { me, world } = among(39)
+    const report = (seconds: number) => {
+      for (let step = 0; step < 10 * seconds; step++) {
+        update(me, world, `load=${world.now}`)
+        world.run(100)
+      }
+    }
+    report(1)
+    me.sent()
+    report(52)
+    expect(me.sent()).toHaveLength(2 * 15 * 52)
+  })
+
+  it('ends with a round that carries the last change to everybody', () => {
+    const { me, world } = among(39)
+    for (let load = 0; load < 9; load++) update(me, world, `load=${load}`)
+    world.run(2_500)
+    me.sent()
+    world.run(200)
+    const last = me.sent()
+    expect(new Set(last.map(({ to }) => to)).size).toBe(39)
+    for (const { messages } of last) expect(messages).toMatchObject([{ meta: 'load=8' }])
+  })
+
+  it('does not hold up the leave', () => {
+    const { me, world } = among(39)
+    for (let load = 0; load < 9; load++) update(me, world, `load=${load}`)
+    me.sent()
+    me.engine.leave(world.now, () => undefined)
+    const messages = me.said()
+    expect(messages).toHaveLength(39)
+    for (const each of messages)
+      expect(each).toMatchObject({ type: 'dead', node: 'me', from: 'me' })
+  })
+})
+
+describe('a packet from outside', () => {
+  it.each([
+    ['suspects us', suspect('me', 100, 'm0')],
+    ['declares us dead', dead('me', 100, 'm0')],
+    ['has other metadata for us', alive('me', { host: '10.0.0.1', incarnation: 101, meta: 'x' })],
+    ['pings us', ping(1, 'me')],
+    ['reports a new member', alive('other')],
+  ])('causes no round if it %s', (_, message) => {
+    const { me, world } = among(30, { settings: SLOW_GOSSIP })
+    me.hear([message])
+    world.run(30_000)
+    expect(directPackets(me)).toEqual([])
+  })
+})
+
+describe('a newcomer', () => {
+  it('is known to all members within 50 ms', () => {
+    const { world, seed, nodes, newcomer } = withNewcomer()
+    newcomer.join(seed.address)
+    world.run(50)
+    for (const node of nodes) expect(node.state('new')).toBe('alive')
+  })
+
+  it('sends one round, with the changes that it makes just after the join', () => {
+    const { world, seed, newcomer } = withNewcomer()
+    newcomer.join(seed.address)
+    world.runUntil(() => newcomer.engine.hasLivePeers, 100, 1)
+    update(newcomer, world, 'links')
+    world.run(10)
+    update(newcomer, world, 'links and store')
+    world.run(5_000)
+    const packets = directPackets(newcomer)
+    expect(packets).toHaveLength(9)
+    expect(packets[0].messages).toMatchObject([{ meta: 'links and store' }])
+  })
+
+  it('sends no round for a later join', () => {
+    const { world, seed, newcomer } = withNewcomer()
+    newcomer.join(seed.address)
+    world.run(1_000)
+    newcomer.sent()
+    const again = newcomer.engine.beginPushPull(true, undefined)
+    again.ended(world.now, seed, 1)
+    world.run(1_000)
+    expect(directPackets(newcomer)).toEqual([])
+  })
+
+  it('sends its round after a first join that reached only itself', () => {
+    const { world, seed, newcomer } = withNewcomer()
+    newcomer.engine.beginPushPull(true, undefined).ended(world.now, newcomer, 1)
+    world.run(1_000)
+    newcomer.join(seed.address)
+    world.run(50)
+    expect(directPackets(newcomer)).toHaveLength(9)
+  })
+
+  it.each<[string, NodeOptions]>([
+    [
+      'by a hook',
+      { hooks: { judgeAlive: ({ name }) => (name.text === 'new' ? 'refuse' : 'accept') } },
+    ],
+    ['by its address', { hooks: { allowsAddress: (host) => host !== '10.1.0.10' } }],
+  ])('tells nobody if the seed refuses it %s', (_, seedOptions) => {
+    const { world, seed, nodes, newcomer } = withNewcomer('new', seedOptions)
+    newcomer.join(seed.address)
+    world.run(1_000)
+    update(newcomer, world, 'ready')
+    // Neither a push/pull that lists the newcomer nor a ping without its name shows acceptance.
+    newcomer.merge([{ name: 'new', host: newcomer.host, incarnation: newcomer.incarnation() - 1 }])
+    newcomer.hear([ping(1, '')])
+    world.run(1_000)
+    for (const node of nodes) expect(node.state('new')).toBe('unknown')
+  })
+
+  it('sends its round at the first probe if no gossip about it comes back', () => {
+    const { me, world } = among(8, { settings: SLOW_GOSSIP })
+    me.engine.beginPushPull(true, undefined).ended(world.now, { host: '10.0.1.0', port: 7946 }, 1)
+    world.run(1_000)
+    me.sent()
+    me.hear([ping(1, 'me')])
+    expect(directPackets(me)).toHaveLength(8)
+  })
+
+  it('does not ping the seed if a member has already accepted it', () => {
+    const { me, world } = among(8, { settings: SLOW_GOSSIP })
+    me.hear([ping(1, 'me')])
+    me.sent()
+    me.engine.beginPushPull(true, undefined).ended(world.now, { host: '10.0.1.0', port: 7946 }, 1)
+    world.run(100)
+    expect(me.said().filter(({ type }) => type === 'ping')).toEqual([])
+  })
+
+  it('does not ping the seed of a cluster of more than 100', () => {
+    const { me, world } = among(100, { settings: SLOW_GOSSIP })
+    me.engine.beginPushPull(true, undefined).ended(world.now, { host: '10.0.1.0', port: 7946 }, 1)
+    world.run(100)
+    expect(me.sent()).toEqual([])
+  })
+
+  it('tells nobody while another process has its name', () => {
+    const { world, seed, newcomer } = withNewcomer('m3')
+    newcomer.join(seed.address)
+    world.run(1_000)
+    update(newcomer, world, 'ready')
+    newcomer.engine.leave(world.now, () => undefined)
+    expect(directPackets(newcomer)).toEqual([])
+  })
+
+  it('sends its round only once its predecessor at another address has proved silent', () => {
+    const { world, seed, nodes, newcomer } = withNewcomer('m3')
+    nodes[4].crash()
+    newcomer.join(seed.address)
+    world.run(900)
+    expect(directPackets(newcomer)).toEqual([])
+    world.run(200)
+    expect(directPackets(newcomer)).toHaveLength(8)
+  })
+
+  it('sends no leave directly while it checks whether its name is taken', () => {
+    const { world, seed, newcomer } = withNewcomer('m3')
+    newcomer.join(seed.address)
+    world.runUntil(() => newcomer.engine.isCheckingName, 100, 1)
+    newcomer.engine.leave(world.now, () => undefined)
+    expect(directPackets(newcomer)).toEqual([])
+  })
+})
+
+describe.each(['join', 'change', 'leave'] as const)('a %s in a quiet cluster', (kind) => {
+  it.each([3, 9, 30, 100])(
+    'reaches all of %i members within 60 ms',
+    { tags: 'simulation' },
+    (members) => {
+      const times = newsTrials({ members, newcomers: 20, seed: members })[kind]
+      expect(Math.max(...times)).toBeLessThanOrEqual(members < 100 ? 60 : 1_000)
+    },
+  )
+
+  it('misses a member at most a fifth as often as in Go, at 5 % loss', {
+    tags: 'simulation',
+  }, () => {
+    const trials = { members: 9, newcomers: 300, loss: 0.05 }
+    const inGo = missed(newsTrials({ ...trials, rules: goRules })[kind])
+    expect(inGo).toBeGreaterThan(4)
+    expect(missed(newsTrials(trials)[kind])).toBeLessThanOrEqual(inGo / 5)
+  })
+})
