@@ -23,6 +23,8 @@ export class Peer {
   readonly name: string
   /** Whether gossip lists the peer as a current member that accepts links. */
   isPresent = false
+  /** When gossip last reported the peer as joined, or as back after a failure. */
+  presentSince = 0
   /** When gossip last reported the peer as gone, or the peer last sent us a `hello`. */
   notedAt = 0
   link: Link | undefined

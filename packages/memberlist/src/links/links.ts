@@ -200,6 +200,7 @@ export class Links {
     const peer = this.connector.peer(name)
     if (peer.isPresent) return
     peer.isPresent = true
+    peer.presentSince = now
     peer.retryAt = now
     peer.resetFailures()
     if (peer.link === undefined && peer.attempt === undefined) peer.answered()

@@ -86,7 +86,10 @@ export class LinkLiveness {
     const leftMs = this.limits.overdueMs - awaitedMs
     peer.isOverdue = leftMs <= 0
     const failedMs = link === undefined ? now - (peer.failingSince ?? now) : 0
-    const reportInMs = this.report(peer, Math.max(awaitedMs, failedMs))
+    // A dial or probe can date from before the peer's failure. The silence of a failed member says
+    // nothing about its port, so only the time since its return counts.
+    const troubledMs = Math.min(Math.max(awaitedMs, failedMs), now - peer.presentSince)
+    const reportInMs = this.report(peer, troubledMs)
     return peer.isOverdue ? reportInMs : Math.min(leftMs, reportInMs)
   }
 

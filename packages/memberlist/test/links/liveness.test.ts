@@ -110,3 +110,33 @@ describe('a peer whose packets are dropped', () => {
     expect(a.links.liveness.canReach('b')).toBe(true)
   })
 })
+
+describe('a peer that gossip has declared failed for a while', () => {
+  /** The peer is silent for 10 s, and gossip reports its return just before it can answer. */
+  function returned(seed, silence) {
+    const { network, a, b } = linked(seed)
+    silence(network, b)
+    // By then the second dial has begun, and it outlasts the absence.
+    network.run(7_900)
+    a.misses('b')
+    network.run(2_100)
+    a.sees('b')
+    return { network, a }
+  }
+
+  it('is not reported as unreachable for the time in which it was away', { tags: 'slow' }, () => {
+    for (const seed of seeds) {
+      const { network, a } = returned(seed, (_, b) => b.block(10_400))
+      network.run(20_000)
+      expect([seed, a.unreachable]).toEqual([seed, []])
+    }
+  })
+
+  it('is reported 8 s after its return if its links are still cut', { tags: 'slow' }, () => {
+    for (const seed of seeds) {
+      const { network, a } = returned(seed, (network) => network.setCut('a', 'b', true))
+      network.run(8_010)
+      expect([seed, a.unreachable]).toEqual([seed, ['b']])
+    }
+  })
+})
