@@ -122,6 +122,8 @@ export class CopySources {
     const emptyLeaves = [...shown.leaves.keys()].filter(
       (leaf) => entries.leafSum(leaf) === 0,
     ).length
+    // The peer becomes our donor if it brings more entries than we had before its answer. It brings
+    // those that came with the answer, and at least one for each leaf that is still empty here.
     if (emptyLeaves + added > entries.size - added) this.inherited = new InheritedCopy(peer, report)
     if (peer.isCopied) return
     this.becomeOffering(peer, shown, emptyLeaves)

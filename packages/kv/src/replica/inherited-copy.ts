@@ -33,7 +33,10 @@ type Gap = 'awaited' | 'released'
  */
 export class InheritedCopy {
   readonly donor: ReplicaPeer | undefined
-  /** By source. No gap is added or awaited again, so a late report cannot undo `close`. */
+  /**
+   * The donor's unfinished copies, by the name of the source. Only the constructor adds entries or
+   * marks them `awaited`, so a report that arrives late cannot restart a wait that has ended.
+   */
   private readonly gaps = new Map<string, Gap>()
   /** The peers that we have caught up with in a comparison, since a member last went away. */
   private tried = new WeakSet<ReplicaPeer>()

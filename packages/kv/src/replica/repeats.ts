@@ -29,8 +29,9 @@ export class Undelivered {
   }
 
   /**
-   * Lets pending messages be sent again after much larger data. Only an announcement that travels
-   * behind the writes can get them confirmed.
+   * Records that `data` was sent to the member, and forgets the messages that are much smaller, so
+   * that they may be repeated. A member confirms only the announced writes that it already holds.
+   * An announcement that left before the data arrives too early, so a copy must follow the data.
    */
   sentData(member: string, data: Uint8Array): void {
     for (const message of this.byMember.get(member) ?? []) {

@@ -84,7 +84,7 @@ export class Statuses {
   }
 
   received(peer: ReplicaPeer, status: MessageOf<'status'>): void {
-    const { at, peers, clock, state } = this.core
+    const { at, state } = this.core
     peer.sum = status.sum
     const isSame = status.sum === state.entries.total
     if (status.answerTo > 0) this.isAnswerDue = false
@@ -97,38 +97,49 @@ export class Statuses {
     const isUnsure = isSame && !peer.isCaughtUpWith && !isOurAnswer
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
-    const delayMs = at.now - askedAt
-    if (status.answerTo > 0) peer.nextStatusAt = Math.min(peer.nextStatusAt, at.now + 2 * delayMs)
-    if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MAX_CLOCK_DELAY_MS) {
+    if (status.answerTo > 0) this.answered(peer, status, at.now - askedAt)
+    if (isSame) this.matched(peer, status)
+    else this.differed(peer)
+  }
+
+  /** Reads the peer's clock from its answer to our request, which took `delayMs`. */
+  private answered(peer: ReplicaPeer, { clockMs }: MessageOf<'status'>, delayMs: number): void {
+    const { at, clock, peers } = this.core
+    peer.nextStatusAt = Math.min(peer.nextStatusAt, at.now + 2 * delayMs)
+    if (delayMs >= 0 && delayMs <= MAX_CLOCK_DELAY_MS) {
       peer.answeredMs = this.core.time
-      peer.clockLead = status.clockMs + delayMs / 2 - at.now
+      peer.clockLead = clockMs + delayMs / 2 - at.now
       const leads = peers.all.map(({ clockLead }) => clockLead)
       clock.compare(leads.filter((lead) => lead !== undefined))
     }
-    const isUnread = status.answerTo > 0 && peer.clockLead === undefined
-    if (isUnread && peer.clockRetries++ < MAX_CLOCK_RETRIES) this.ask(peer)
-    if (isSame) {
-      peer.differences = 0
-      if (status.evidence !== undefined && status.evidence.endSum !== state.entries.endSum) {
-        this.comparisons.begin(peer, true)
-      } else {
-        peer.pauseMs = 0
-        const isHistoryNews = status.historySum !== state.history.sum
-        if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
-      }
-      // Equal checksums do not show that a copy has finished: the peer may have restarted empty in
-      // the middle of it, and copied our part. `caughtUp` checks what the peer had offered.
-      this.core.sources.interrupted(peer)
-      // Set `isCaughtUpWith` only after calling `begin`. While the flag is false, `begin` may start
-      // right after a comparison with another peer. A new member needs this peer's history at once,
-      // because the peer may be about to leave.
-      peer.isCaughtUpWith = true
-      this.core.sources.caughtUp(peer)
-      // Only a comparison tells us whether this peer had copied a source that we have lost.
-      if (this.core.sources.wantsReports) this.comparisons.begin(peer)
-      if (status.sum !== 0) state.caughtUpAt = this.core.time
-      return
+    if (peer.clockLead === undefined && peer.clockRetries++ < MAX_CLOCK_RETRIES) this.ask(peer)
+  }
+
+  /** Records that we have caught up with a peer whose checksum equals ours. */
+  private matched(peer: ReplicaPeer, status: MessageOf<'status'>): void {
+    const { state } = this.core
+    peer.differences = 0
+    if (status.evidence !== undefined && status.evidence.endSum !== state.entries.endSum) {
+      this.comparisons.begin(peer, true)
+    } else {
+      peer.pauseMs = 0
+      const isHistoryNews = status.historySum !== state.history.sum
+      if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
     }
+    // Equal checksums do not show that a copy has finished: the peer may have restarted empty in
+    // the middle of it, and copied our part. `caughtUp` checks what the peer had offered.
+    this.core.sources.interrupted(peer)
+    // Set `isCaughtUpWith` only after calling `begin`. While the flag is false, `begin` may start
+    // right after a comparison with another peer. A new member needs this peer's history at once,
+    // because the peer may be about to leave.
+    peer.isCaughtUpWith = true
+    this.core.sources.caughtUp(peer)
+    // Only a comparison tells us whether this peer had copied a source that we have lost.
+    if (this.core.sources.wantsReports) this.comparisons.begin(peer)
+    if (status.sum !== 0) state.caughtUpAt = this.core.time
+  }
+
+  private differed(peer: ReplicaPeer): void {
     peer.differences++
     if (peer.differences > 1 || !peer.isCaughtUpWith) this.comparisons.begin(peer)
   }
