@@ -1,9 +1,7 @@
 import { kvLimits } from '../limits.ts'
-import type { Change, Entry } from '../store.ts'
+import type { Entry } from '../store.ts'
+import { Backlogs, type KeptChange, type KeyChange } from './backlogs.ts'
 import { Subscriptions } from './subscriptions.ts'
-
-/** A change of one key. Resets are not in the log: each watcher creates its own. */
-export type KeyChange = Exclude<Change, { readonly type: 'reset' }>
 
 /** A change without its cursor, which the log adds. */
 export type ChangeWithoutCursor = KeyChange extends infer One
@@ -22,13 +20,14 @@ export interface LazyPut {
 
 /**
  * The most recent changes, in order, for watchers. All watchers share this log and read it at their
- * own pace, so a slow watcher costs nothing. If a watcher is so slow that its next change has been
- * dropped, it starts again with the whole state.
+ * own pace. A change that leaves the log unread moves to the backlog of each watcher that needs it,
+ * so that writes to other keys do not cost a slow watcher its place.
  *
  * The log keeps at most `kvLimits.changes` changes, with at most `kvLimits.changeBytes` of values.
  */
 export class ChangeLog {
-  readonly subscriptions = new Subscriptions()
+  readonly subscriptions = new Subscriptions(this)
+  readonly backlogs = new Backlogs()
   /**
    * The id of this store instance, which is part of each cursor. A cursor from another store, or
    * from before a restart, is not valid here.
@@ -39,6 +38,8 @@ export class ChangeLog {
   private first = 0
   private next = 0
   private bytes = 0
+  /** The change that is being dropped, once a watcher has asked to keep it. */
+  private leaving: KeptChange | undefined
 
   constructor(instanceId: string) {
     this.instanceId = instanceId
@@ -58,6 +59,11 @@ export class ChangeLog {
     return `${this.instanceId}-${number}`
   }
 
+  /** A cursor from which no watcher can resume, so that it starts with the whole state. */
+  get noCursor(): string {
+    return this.cursor(-1)
+  }
+
   /**
    * Returns the change number that a cursor stands for, or undefined if a watcher cannot resume
    * there.
@@ -73,9 +79,10 @@ export class ChangeLog {
   append(change: ChangeWithoutCursor | LazyPut): number {
     const number = this.next++
     this.changes[slotOf(number)] = change
-    this.bytes += bytesOf(change)
+    const valueBytes = bytesOf(change)
+    this.bytes += valueBytes
+    this.subscriptions.notify('appended', change.key, number, valueBytes)
     while (this.isOverfull) this.dropFirst()
-    this.subscriptions.notify('appended', change.key, number)
     return number
   }
 
@@ -83,9 +90,30 @@ export class ChangeLog {
    * Returns the change with this number, if the log still has it. All readers get the same object.
    */
   at(number: number): KeyChange | undefined {
-    if (number < this.first || number >= this.next) return undefined
-    const kept = this.changes[slotOf(number)]
-    if (kept === undefined || 'cursor' in kept) return kept
+    return number < this.first || number >= this.next ? undefined : this.build(number)
+  }
+
+  /** Returns the key and size of a change in the log, without building the change. */
+  peek(number: number): { key: string; valueBytes: number } {
+    const change = this.stored(number)
+    return { key: change.key, valueBytes: bytesOf(change) }
+  }
+
+  /** Returns the change that is being dropped, for a backlog. All watchers get the same object. */
+  toKeep(number: number): KeptChange {
+    this.leaving ??= { number, change: this.build(number), holders: 0 }
+    return this.leaving
+  }
+
+  private stored(number: number): KeyChange | ChangeWithoutCursor | LazyPut {
+    const change = this.changes[slotOf(number)]
+    if (change === undefined) throw new Error(`The change log has no change ${number}.`)
+    return change
+  }
+
+  private build(number: number): KeyChange {
+    const kept = this.stored(number)
+    if ('cursor' in kept) return kept
     const built = kept.type === 'lazy' ? kept.build() : kept
     // `Object.assign` is used because with a spread, Node 20 creates a new hidden class for each
     // change.
@@ -100,12 +128,13 @@ export class ChangeLog {
   }
 
   private dropFirst(): void {
-    const dropped = this.changes[slotOf(this.first)]
-    if (dropped !== undefined) {
-      this.bytes -= bytesOf(dropped)
-      this.subscriptions.notify('dropped', dropped.key, this.first)
-    }
+    const dropped = this.stored(this.first)
+    const valueBytes = bytesOf(dropped)
+    this.subscriptions.notify('dropping', dropped.key, this.first, valueBytes)
+    this.bytes -= valueBytes
     this.changes[slotOf(this.first++)] = undefined
+    this.leaving = undefined
+    this.backlogs.trim()
   }
 }
 

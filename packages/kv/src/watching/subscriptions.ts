@@ -1,8 +1,27 @@
+import type { KeptChange } from './backlogs.ts'
+
 /** The keys that a watcher follows: one key, or all keys with a prefix. */
 export type Selection = { readonly key: string } | { readonly prefix: string }
 
-export function selects(selection: Selection, key: string): boolean {
+function selects(selection: Selection, key: string): boolean {
   return 'key' in selection ? key === selection.key : key.startsWith(selection.prefix)
+}
+
+export interface Subscriber {
+  /** The subscriber needs the matching changes from this number on, or none if it is undefined. */
+  readonly place: number | undefined
+  /** Called when the log has appended a matching change. */
+  wake(): void
+  /** Called when a change that the subscriber needs is about to leave the log. */
+  keep(leaving: KeptChange): void
+}
+
+/** The part of the change log that a subscription reads. */
+interface Log {
+  readonly end: number
+  /** Returns a change that is in the log, without building it. */
+  peek(number: number): { readonly key: string; readonly valueBytes: number }
+  toKeep(number: number): KeptChange
 }
 
 /**
@@ -10,11 +29,14 @@ export function selects(selection: Selection, key: string): boolean {
  * share the subscription.
  */
 export class Subscription {
-  /** The number of the first change that was made after the subscription was created. */
-  readonly since: number
-  /** The number of the latest matching change that the log has dropped. */
-  lastDropped = -1
-  readonly watchers = new Set<() => void>()
+  readonly subscribers = new Set<Subscriber>()
+  /** The size of the values in the listed changes. */
+  valueBytes = 0
+  private readonly log: Log
+  /** The subscription lists no change before this number. */
+  private since: number
+  /** No subscriber needs a change before this number, so dropping one visits no subscriber. */
+  private neededFrom: number
   /**
    * The numbers of the matching changes, ascending. The log has dropped the changes before the
    * index `first`.
@@ -22,8 +44,33 @@ export class Subscription {
   private numbers: number[] = []
   private first = 0
 
-  constructor(since: number) {
-    this.since = since
+  constructor(log: Log) {
+    this.log = log
+    this.since = log.end
+    this.neededFrom = log.end
+  }
+
+  /** The number of listed changes. */
+  get size(): number {
+    return this.numbers.length - this.first
+  }
+
+  /** Adds a subscriber. If it resumes from an earlier place, this lists the changes since then. */
+  add(subscriber: Subscriber, selection: Selection): void {
+    const { place = this.log.end } = subscriber
+    this.subscribers.add(subscriber)
+    this.neededFrom = Math.min(this.neededFrom, place)
+    if (place >= this.since) return
+    const earlier: number[] = []
+    for (let number = place; number < this.since; number++) {
+      const { key, valueBytes } = this.log.peek(number)
+      if (!selects(selection, key)) continue
+      earlier.push(number)
+      this.valueBytes += valueBytes
+    }
+    // The log still has a change before `since`, so it has dropped none of `numbers`.
+    this.numbers = earlier.concat(this.numbers)
+    this.since = place
   }
 
   /** Returns the number of the first matching change at or after `place`. */
@@ -39,17 +86,29 @@ export class Subscription {
     return numbers.at(low)
   }
 
-  appended(number: number): void {
+  appended(number: number, valueBytes: number): void {
     this.numbers.push(number)
-    for (const wake of this.watchers) wake()
+    this.valueBytes += valueBytes
+    for (const subscriber of this.subscribers) subscriber.wake()
   }
 
-  dropped(number: number): void {
+  dropping(number: number, valueBytes: number): void {
     if (number < this.since) return
-    this.lastDropped = number
+    if (number >= this.neededFrom) this.offerToKeep(number)
+    this.valueBytes -= valueBytes
     if (++this.first * 2 < this.numbers.length) return
     this.numbers = this.numbers.slice(this.first)
     this.first = 0
+  }
+
+  private offerToKeep(number: number): void {
+    this.neededFrom = this.log.end
+    for (const subscriber of this.subscribers) {
+      const { place } = subscriber
+      if (place === undefined) continue
+      this.neededFrom = Math.min(this.neededFrom, place)
+      if (place <= number) subscriber.keep(this.log.toKeep(number))
+    }
   }
 }
 
@@ -61,33 +120,37 @@ export class Subscriptions {
   private readonly byKey = new Map<string, Subscription>()
   /** The subscriptions to prefixes, by the length of the prefix and then by the prefix. */
   private readonly byPrefix = new Map<number, Map<string, Subscription>>()
+  private readonly log: Log
 
-  /** @param end the number that the next change will have */
-  add(selection: Selection, wake: () => void, end: number): Subscription {
+  constructor(log: Log) {
+    this.log = log
+  }
+
+  add(selection: Selection, subscriber: Subscriber): Subscription {
     const [table, name] = this.tableOf(selection)
-    const subscription = table.get(name) ?? new Subscription(end)
+    const subscription = table.get(name) ?? new Subscription(this.log)
     table.set(name, subscription)
-    subscription.watchers.add(wake)
+    subscription.add(subscriber, selection)
     return subscription
   }
 
-  remove(selection: Selection, wake: () => void): void {
+  remove(selection: Selection, subscriber: Subscriber): void {
     const [table, name] = this.tableOf(selection)
-    const watchers = table.get(name)?.watchers
-    watchers?.delete(wake)
-    if (watchers?.size === 0) table.delete(name)
+    const subscribers = table.get(name)?.subscribers
+    subscribers?.delete(subscriber)
+    if (subscribers?.size === 0) table.delete(name)
     if ('prefix' in selection && table.size === 0) this.byPrefix.delete(name.length)
   }
 
   /**
-   * Notifies the key's subscriptions that the log has appended or dropped the change with this
-   * number.
+   * Notifies the key's subscriptions that the log has appended, or is about to drop, the change with
+   * this number.
    */
-  notify(action: 'appended' | 'dropped', key: string, number: number): void {
-    if (this.byKey.size > 0) this.byKey.get(key)?.[action](number)
+  notify(action: 'appended' | 'dropping', key: string, number: number, valueBytes: number): void {
+    if (this.byKey.size > 0) this.byKey.get(key)?.[action](number, valueBytes)
     if (this.byPrefix.size === 0) return
     for (const [length, table] of this.byPrefix) {
-      if (length <= key.length) table.get(key.slice(0, length))?.[action](number)
+      if (length <= key.length) table.get(key.slice(0, length))?.[action](number, valueBytes)
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Change, Entry } from '../store.ts'
 import { type ChangeLog, putOf } from './change-log.ts'
-import { type Selection, type Subscription, selects } from './subscriptions.ts'
+import { LogReader } from './log-reader.ts'
+import type { Selection } from './subscriptions.ts'
 
 interface WatcherSource {
   readonly log: ChangeLog
@@ -21,7 +22,8 @@ type Result = IteratorResult<Change, undefined>
 /**
  * Iterates over the changes of some keys, reading the shared change log at its own pace. If the
  * watcher cannot resume where it stopped, it first reads a snapshot of the whole state, and then
- * the log from the moment when the snapshot began.
+ * the log from the moment when the snapshot began. A snapshot is always delivered to its end. If the
+ * watcher loses its place in the log meanwhile, the next snapshot follows that one.
  *
  * A watcher holds at most one page of the snapshot. As with other iterators, `next` may be called
  * again before the previous call has resolved, and the calls resolve in order.
@@ -29,9 +31,9 @@ type Result = IteratorResult<Change, undefined>
 export class Watcher implements AsyncIterableIterator<Change, undefined> {
   private readonly source: WatcherSource
   private readonly signal: AbortSignal | undefined
-  private readonly subscription: Subscription
-  private place: number
-  private isReset: boolean
+  private readonly reader: LogReader
+  /** Whether the watcher has had a place in the log, so that a snapshot counts as a reset. */
+  private hasHadPlace: boolean
   private page: Entry[] = []
   private nextPage: string | undefined
   private closed = false
@@ -43,10 +45,8 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   constructor(source: WatcherSource, since: number | undefined, signal: AbortSignal | undefined) {
     this.source = source
     this.signal = signal
-    this.isReset = since === undefined
-    const { log, selection } = source
-    this.place = since ?? log.end
-    this.subscription = log.subscriptions.add(selection, this.resolveReads, log.end)
+    this.hasHadPlace = since !== undefined
+    this.reader = new LogReader(source.log, source.selection, since, this.resolveReads)
     signal?.addEventListener('abort', this.close)
     if (signal?.aborted === true) this.close()
   }
@@ -57,7 +57,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
 
   /** The cursor from which a new watcher would continue exactly where this one is. */
   get cursor(): string {
-    return this.isReset ? this.source.log.cursor(-1) : this.snapshotPlace().cursor
+    return this.snapshotPlace().cursor
   }
 
   next(): Promise<Result> {
@@ -81,7 +81,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     this.closed = true
     this.signal?.removeEventListener('abort', this.close)
     this.page = []
-    this.source.log.subscriptions.remove(this.source.selection, this.resolveReads)
+    this.reader.close()
     this.source.closed(this)
     this.resolveReads()
   }
@@ -97,42 +97,15 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   }
 
   private read(): Change | undefined {
-    if (!this.isReset && this.hasMissedChanges) {
-      this.source.reset()
-      this.isReset = true
-    }
-    if (this.isReset) return this.startSnapshot()
     const inSnapshot = this.page.shift()
-    return inSnapshot === undefined ? this.nextChange() : this.snapshotChange(inSnapshot)
-  }
-
-  /**
-   * Whether the log may have dropped a change that this watcher still needed. Normally only changes
-   * of the watched keys count. But the subscription does not track changes that are older than
-   * itself. So while the watcher reads those, any dropped unread change counts.
-   */
-  private get hasMissedChanges(): boolean {
-    const { place, source, subscription } = this
-    return place < subscription.since ? place < source.log.begin : place <= subscription.lastDropped
-  }
-
-  private nextChange(): Change | undefined {
-    const { source, subscription } = this
-    // The subscription lists only the matching changes that were made since it was created. A
-    // watcher that resumes from an earlier cursor has to search the log for the older ones.
-    while (this.place < subscription.since) {
-      const change = source.log.at(this.place++)
-      if (change !== undefined && selects(source.selection, change.key)) return change
-    }
-    const number = subscription.next(this.place)
-    if (number === undefined) return undefined
-    this.place = number + 1
-    return source.log.at(number)
+    if (inSnapshot !== undefined) return this.snapshotChange(inSnapshot)
+    return this.reader.place === undefined ? this.startSnapshot() : this.reader.next()
   }
 
   private startSnapshot(): Change {
-    this.isReset = false
-    this.place = this.source.log.end
+    if (this.hasHadPlace) this.source.reset()
+    this.hasHadPlace = true
+    this.reader.restart()
     this.loadPage(undefined)
     return { type: 'reset', ...this.snapshotPlace() }
   }
@@ -148,9 +121,8 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
    * again.
    */
   private snapshotPlace(): { cursor: string; last?: true } {
-    const { log } = this.source
-    if (this.page.length > 0) return { cursor: log.cursor(-1) }
-    return { cursor: log.cursor(this.place), last: true }
+    if (this.page.length > 0) return { cursor: this.source.log.noCursor }
+    return { cursor: this.reader.cursor, last: true }
   }
 
   private loadPage(after: string | undefined): void {

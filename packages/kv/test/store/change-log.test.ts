@@ -44,9 +44,9 @@ describe('ChangeLog', () => {
     const log = new ChangeLog('a')
     const woken: string[] = []
     const watch = (selection) => {
-      const wake = () => woken.push(JSON.stringify(selection))
-      log.subscriptions.add(selection, wake, log.end)
-      return () => log.subscriptions.remove(selection, wake)
+      const subscriber = { place: log.end, wake: () => woken.push(JSON.stringify(selection)) }
+      log.subscriptions.add(selection, subscriber)
+      return () => log.subscriptions.remove(selection, subscriber)
     }
     for (const key of ['k', 'kk', 'x']) watch({ key })
     for (const prefix of ['', 'k', 'kk', 'x']) watch({ prefix })

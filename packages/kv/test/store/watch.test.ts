@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { kvLimits } from '../../src/limits.ts'
-import type { Change } from '../../src/store.ts'
+import type { Change, KvStore } from '../../src/store.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
 import { cursorOf } from '../../src/watching/watcher.ts'
 
@@ -18,6 +18,11 @@ async function take(watch: AsyncIterator<Change, undefined>, count: number): Pro
 
 const brief = (change: Change): string =>
   change.type === 'reset' ? 'reset' : `${change.type} ${change.key}`
+
+/** Writes the key `other` until all earlier changes have left the change log. */
+async function fillLog(store: KvStore): Promise<void> {
+  await Promise.all(Array.from({ length: kvLimits.changes }, () => store.put('other', bytes('v'))))
+}
 
 describe('store.watch()', () => {
   it('yields only later changes of the given key or prefix', async () => {
@@ -90,16 +95,69 @@ describe('store.watch()', () => {
     expect(empty).toMatchObject({ type: 'reset', last: true })
   })
 
-  it('yields a reset if the change log has dropped a change to the watched key, but not if it has dropped only changes to other keys', {
+  it('yields the changes of its key without a reset, however many other keys were written', {
     tags: 'slow',
   }, async () => {
     await using store = await openNativeStore()
-    const [quiet, missed] = ['quiet', 'missed'].map((key) => store.watch({ key }))
-    void store.put('missed', bytes('v'))
-    for (let turn = 0; turn < kvLimits.changes; turn++) void store.put('other', bytes('v'))
-    await store.put('quiet', bytes('v'))
-    expect((await take(quiet, 1)).map(brief)).toEqual(['put quiet'])
-    expect((await take(missed, 2)).map(brief)).toEqual(['reset', 'put missed'])
+    const [late, early] = ['late', 'early'].map((key) => store.watch({ key }))
+    void store.put('early', bytes('v'))
+    await fillLog(store)
+    await store.put('late', bytes('v'))
+    expect((await take(late, 1)).map(brief)).toEqual(['put late'])
+    expect((await take(early, 1)).map(brief)).toEqual(['put early'])
+  })
+
+  it('finishes its snapshot before the next reset if it falls too far behind meanwhile', {
+    tags: 'slow',
+  }, async () => {
+    await using store = await openNativeStore()
+    for (const key of ['a', 'b']) await store.put(key, bytes('v'))
+    const watch = store.watch({ since: '0' })
+    await take(watch, 2)
+    await store.delete('a')
+    await fillLog(store)
+    const changes = await take(watch, 2)
+    expect(changes.map(brief)).toEqual(['put b', 'reset'])
+    expect(changes[0].last).toBe(true)
+    expect((await take(store.watch({ since: changes[0].cursor }), 1)).map(brief)).toEqual(['reset'])
+  })
+
+  it('resumes from the end of a snapshot during which many other keys were written', {
+    tags: 'slow',
+  }, async () => {
+    await using store = await openNativeStore()
+    await store.put('a', bytes('v'))
+    const watch = store.watch({ key: 'a', since: '0' })
+    await take(watch, 1)
+    await fillLog(store)
+    await store.delete('a')
+    const [{ cursor: since }] = await take(watch, 1)
+    expect((await take(store.watch({ key: 'a', since }), 1)).map(brief)).toEqual(['delete a'])
+  })
+
+  it('resets the watcher with the most unread bytes if not all unread changes fit', {
+    tags: 'slow',
+  }, async () => {
+    await using store = await openNativeStore()
+    const sizes = { small: 0.1, medium: 0.45, large: 0.5 }
+    const watches = Object.keys(sizes).map((key) => store.watch({ key }))
+    for (const [key, share] of Object.entries(sizes)) {
+      await store.put(key, new Uint8Array(Math.floor(share * kvLimits.changeBytes)))
+    }
+    await fillLog(store)
+    const first = await Promise.all(watches.map((watch) => take(watch, 1)))
+    expect(first.flat().map(brief)).toEqual(['put small', 'put medium', 'reset'])
+  })
+
+  it('counts a change once against that limit, however many watchers have yet to read it', {
+    tags: 'slow',
+  }, async () => {
+    await using store = await openNativeStore()
+    const watches = ['k', 'ke', 'key', 'key'].map((prefix) => store.watch({ prefix }))
+    await store.put('key', new Uint8Array(kvLimits.changeBytes / 2))
+    await fillLog(store)
+    const first = await Promise.all(watches.map((watch) => take(watch, 1)))
+    expect(first.flat().map(brief)).toEqual(Array(4).fill('put key'))
   })
 
   it('ends when its signal fires or the store closes', async () => {
