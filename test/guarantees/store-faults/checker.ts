@@ -30,6 +30,8 @@ const STORED_AFTER_MS = 500
 const RECOVERY_MS = 2_000
 /** A member reads a new peer's clock with its next status request, which it sends every 5 s. */
 const CLOCK_READ_AFTER_MS = 6_000
+/** A member that has dropped a key learns the deletion's number within two further comparisons. */
+const HISTORY_ADDED_AFTER_MS = 10_000
 
 export const EXCUSES = {
   'own clock':
@@ -41,6 +43,9 @@ export const EXCUSES = {
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
   'earlier doubt':
     'a member that still doubts a peer because of another key misses a deletion, and keeps the key',
+  'refused deletion':
+    'a deletion that the disk refused takes effect later, and a member that is away keeps the key',
+  'second hand': 'a member hears of a deletion from a peer that has only just dropped the key',
   'no witness':
     'a doubted key is kept, when all members that had its deletion have lost their data',
   'earlier value':
@@ -92,6 +97,8 @@ interface Written {
   isOvertaken?: boolean
   /** When a member first gave it up. */
   goneAt?: number
+  /** The member that wrote the value again after it had heard of the deletion at second hand. */
+  keptSecondHandBy?: string
 }
 
 /** That a member has had a write, and whether it saw it go. Times are the scheduler's `workedMs`. */
@@ -113,6 +120,8 @@ class Account {
   failingAt = -Infinity
   /** The values that its clock has let expire early, and that it has not got again. */
   readonly endedEarly = new Set<Written>()
+  /** When it gave up each value whose replacement it never had. */
+  readonly droppedAt = new Map<Written, number>()
   clockChangedIn: MemberProcess | undefined
   /** When the member last met a peer after having none. */
   metFirstPeerAt = -Infinity
@@ -435,8 +444,10 @@ export class Checker {
     for (const [written, sighting] of sightings) {
       const isKept = written === held && hasValue
       if (isKept || written.value === undefined || sighting.goneAt !== undefined) continue
-      if (this.isExpired(written) || this.isReplaced(written)) sighting.goneAt = this.now
-      else {
+      if (this.isExpired(written) || this.isReplaced(written)) {
+        sighting.goneAt = this.now
+        if (!this.isWitness(member, written)) account.droppedAt.set(written, this.now)
+      } else {
         sightings.delete(written)
         this.judgeLoss(member, written)
       }
@@ -460,6 +471,8 @@ export class Checker {
   }
 
   private judgeRewrite(member: Member, written: Written): void {
+    // The doubt may have ended by the time that the last member gets the value back.
+    if (this.heardSecondHand(member, written)) written.keptSecondHandBy = member.name
     if (this.hasLostEntries || written.isRefused || this.isReplaced(written)) return
     this.report('doubted', `${member.name} had to write ${written.name} again`)
   }
@@ -489,6 +502,10 @@ export class Checker {
     else if (this.isBeyondHistory(written)) this.excuse(member, 'many origins')
     else if (isRewritten && this.hadEarlierDoubt(rewriter, written))
       this.excuse(member, 'earlier doubt')
+    else if (isRewritten && this.missedRefusedWrite(rewriter, written))
+      this.excuse(member, 'refused deletion')
+    else if (isRewritten && written.keptSecondHandBy === rewriter)
+      this.excuse(member, 'second hand')
     else this.reportAt(member, 'returned', `has ${written.name} again, which it saw go`)
   }
 
@@ -547,10 +564,47 @@ export class Checker {
     )
   }
 
-  private hasWitness({ key, version }: Written): boolean {
-    return this.members.some((member) =>
-      [...this.accountOf(member).of(key).keys()].some((later) => later.version > version),
+  /**
+   * Whether the value was replaced only by writes that a disk had refused, which reappeared and were
+   * forgotten again before the rewriter got them.
+   */
+  private missedRefusedWrite(rewriter: string, written: Written): boolean {
+    const later = [...this.byVersion.values()].filter(
+      ({ key, version, isInEffect }) =>
+        key === written.key && version > written.version && isInEffect,
     )
+    return (
+      later.length > 0 &&
+      later.every(
+        ({ isRefused, stampMs }) => isRefused && this.world.trueTime >= stampMs + DAY_MS,
+      ) &&
+      !this.isWitness(named(this.members, rewriter), written)
+    )
+  }
+
+  /**
+   * Whether the member began to doubt a peer just after that peer had dropped the value, and
+   * neither of the two had the write that replaced the value.
+   */
+  private heardSecondHand(doubter: Member, written: Written): boolean {
+    const driver = doubter.process?.driver
+    if (driver === undefined || this.isWitness(doubter, written)) return false
+    return listPeers(driver.replica.peers).some(({ name, doubtedSince }) => {
+      const peer = named(this.members, name)
+      const droppedAt = this.accountOf(peer).droppedAt.get(written)
+      if (doubtedSince === undefined || droppedAt === undefined) return false
+      const doubtedAt = this.now - (driver.instant().now - doubtedSince)
+      return doubtedAt >= droppedAt && doubtedAt < droppedAt + HISTORY_ADDED_AFTER_MS
+    })
+  }
+
+  private hasWitness(written: Written): boolean {
+    return this.members.some((member) => this.isWitness(member, written))
+  }
+
+  /** Whether the member has had a write that replaced this one. */
+  private isWitness(member: Member, { key, version }: Written): boolean {
+    return [...this.accountOf(member).of(key).keys()].some((later) => later.version > version)
   }
 
   /** Whether a later write of the key had been made before this one. */

@@ -18,8 +18,8 @@ function put(member: number, key = 'k0', ttlMs?: number): Step {
   return { do: 'write', member, writes: [{ key, bytes: 8, ...(ttlMs !== undefined && { ttlMs }) }] }
 }
 
-function start(member: number, version: Version = 'today'): Step[] {
-  return [{ do: 'start', member, version, disk: 'own', isNoticed: true, diesAt: [] }, wait(10_000)]
+function start(member: number, version: Version = 'today', waitMs = 10_000): Step[] {
+  return [{ do: 'start', member, version, disk: 'own', isNoticed: true, diesAt: [] }, wait(waitMs)]
 }
 
 /** Two agents that hold `k0`, unless the setting says otherwise. */
@@ -62,6 +62,7 @@ export const STALE_COPY = { today: staleCopy('today'), release: staleCopy('relea
 const deploys = Array.from({ length: FEW_ORIGINS + 2 }, () => deploy).flat()
 const twenty = Array.from({ length: 20 }, (_, index) => put(a, `k${index}`))
 const empty = { disk: 'empty', version: 'today', isNoticed: false, diesAt: [], afterMs: 0 } as const
+const damaged = { ...empty, disk: 'gap in the log', afterMs: 3_000 } as const
 
 /** Situations that few seeds reach. Each fails without the guard that is there for it. */
 // biome-ignore format: a line for each phase of a plan
@@ -125,6 +126,17 @@ export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
     put(a, 'k1'), wait(), put(a), wait(20), remove(b), skipAtOnce, skipAtOnce,
     wait(15_000), put(a), wait(120_000), missDeletion,
   ], { delayMs: 500 }),
+  // The log loses the record that undid the deletion. By then, `b` counts the deletion as seen.
+  'refused deletion': plan([
+    { do: 'fail', member: a, how: 'sync', after: 0, ms: 4_000 }, remove(a), wait(14_000),
+    put(c, 'k1'), { do: 'stop', member: a, how: 'close', at: { event: 'message', count: 1 }, back: damaged },
+    stop(b), wait(14_000), skip(),
+  ], { kinds: ['agent', 'agent', 'agent'] }),
+  // A full member drops the key, but cannot add the history that has the deletion.
+  'second hand': plan([
+    stop(a), stop(b), remove(c), put(c, 'k1'), skip(),
+    limit(a, 0), start(a, 'today', 3_000), stop(c), start(b), wait(30_000),
+  ], { kinds: ['agent', 'agent', 'agent'] }),
   'no witness': plan([
     stop(a), stop(b), remove(c), put(c, 'k1'), skip(),
     limit(a, 0), start(a), wait(60_000), stop(c),

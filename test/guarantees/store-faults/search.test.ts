@@ -71,3 +71,14 @@ it('the fault search replays a seed exactly, with or without a trace', async () 
 it('two new members do not take their copies for complete if the source died in the middle of a leaf', async () => {
   expect((await runPlan(drawPlan(208_200_129), pinnedBuilds)).violations).toEqual([])
 })
+
+it.for([
+  ['refused deletion', 208_211_897, false],
+  ['second hand', 20_821_244, true],
+] as const)(
+  'the checker reports only the known limitation "%s" for the seed that found it',
+  async ([excuse, seed, hasSlowLines]) => {
+    const outcome = await runPlan(drawPlan(seed, { hasSlowLines }), pinnedBuilds)
+    expect(outcome).toMatchObject({ violations: [], excuses: [excuse] })
+  },
+)
