@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { CallbackQueue } from '../../src/shell/events/callback-queue.ts'
 import { Events } from '../../src/shell/events/emitter.ts'
-import { codeOf, link, linkedMember, patient } from './linked-members.ts'
+import { codeOf, hold, link, linkedMember, patient } from './linked-members.ts'
 import { VirtualCluster } from './virtual-cluster.ts'
 
 function setUp() {
@@ -39,12 +39,20 @@ describe('the queue of callbacks', () => {
   })
 
   it.each([
-    [200, 2],
+    [50, 2],
+    [200, 5],
+    [700, 7],
     [60_000, 25],
   ])('keeps up beside other work of %i ms in each turn', async (otherMs, count) => {
     const { queue, work, turns } = setUp()
     times(1 + 2 * count, () => queue.add(work(100)))
     expect(await turns(1 + 2 * count, otherMs)).toEqual([1, count, count])
+  })
+
+  it('adds up the other work of the short turns in a pause', async () => {
+    const { queue, work, turns } = setUp()
+    times(21, () => queue.add(work(10)))
+    expect(await turns(21, 6)).toEqual([1, 0, 0, 0, 10, 0, 0, 0, 10])
   })
 
   it('delays no call while the calls take less time than the other work', async () => {
@@ -165,16 +173,8 @@ describe('a member with slow callbacks', () => {
     b.links.answer('answer', () => work('answer') ?? content)
     b.list.on('message', () => work('message'))
     const { callbacks } = b.list.internal.unfinished
-    /** Keeps the queue paused until the result is called, as a long backlog would. */
-    const hold = () => {
-      Object.defineProperty(callbacks, 'isPaused', { get: () => true, set() {} })
-      return () => {
-        Object.defineProperty(callbacks, 'isPaused', { value: false, writable: true })
-        return callbacks.passed()
-      }
-    }
     const arrived = () => codeOf(a.links.request('b', 'nothing', '', patient))
-    return { a, b, ran, callbacks, hold, arrived }
+    return { a, b, ran, callbacks, hold: () => hold(b), arrived }
   }
 
   it.each(['handle', 'answer'])('replies between the calls to a handler of %s', async (name) => {

@@ -37,3 +37,13 @@ export async function link(from, { list }) {
   await Promise.all([once(list, 'join'), from.list.join([`127.0.0.1:${list.bound.port}`])])
   await codeOf(from.links.request(list.local.name, 'nothing', '', patient))
 }
+
+/** Keeps a member's queue of callbacks paused until the result is called, as a long backlog would. */
+export function hold({ list }) {
+  const { callbacks } = list.internal.unfinished
+  Object.defineProperty(callbacks, 'isPaused', { get: () => true, set() {} })
+  return () => {
+    Object.defineProperty(callbacks, 'isPaused', { value: false, writable: true })
+    return callbacks.passed()
+  }
+}

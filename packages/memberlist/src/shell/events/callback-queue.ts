@@ -4,9 +4,14 @@ import { Queue } from '../../queue.ts'
 /** How long callbacks run before the event loop gets a turn: at least, and at most. */
 const SLICE_MS = 10
 const LONGEST_SLICE_MS = 2_500
+/** Callbacks get this multiple of the time that the process spends on its other work. */
+const SHARE = 4
+/** `SHARE` lengthens a slice only this far, so that an overloaded member still answers probes. */
+const SHARE_LIMIT_MS = 500
 /**
- * A pause lasts this many turns of the event loop, unless they are long. After a slow callback,
- * links and late timers wait a few turns for the sockets to be read, and only then send anything.
+ * How many turns of the event loop the queue pauses between two slices. One turn is not enough to
+ * send the replies: after a slow callback, links and overdue timers first spend a few turns reading
+ * the sockets. A turn with `SLICE_MS` of other work ends the pause early, or callbacks would starve.
  */
 const PAUSE_TURNS = 4
 /**
@@ -20,6 +25,12 @@ const TASK_BYTES = 1_024
 /** Calls the application, and never throws. Returns true if its work goes on in a microtask. */
 type Task = () => boolean
 
+interface QueuedTask {
+  readonly run: Task
+  readonly bytes: number
+  readonly addedAt: number
+}
+
 /** The time that the callbacks of all members in this thread have taken. */
 let allCallbacksMs = 0
 
@@ -27,12 +38,16 @@ let allCallbacksMs = 0
  * Runs a member's handlers and `message` listeners in the order in which their calls arrived, and
  * in time slices. Between two slices, replies leave, probes are answered and cancellations are read.
  *
- * A slice may last as long as the application's other work took in the previous turn, so that
- * the callbacks keep up in a busy process.
+ * A slice grows with the application's other work, so that the callbacks keep up in a busy process.
+ *
+ * Waiting here must change only when a callback runs. docs/internals/links.md lists what the queue
+ * and its users preserve: order, throughput, resources and determinism.
  */
 export class CallbackQueue {
+  /** How many tasks were ever added, which is also the number of the newest task. */
+  added = 0
   private readonly clock: Pick<Clock, 'now'>
-  private readonly tasks = new Queue<{ readonly run: Task; readonly bytes: number }>()
+  private readonly tasks = new Queue<QueuedTask>()
   private bytes = 0
   private leftMs = SLICE_MS
   private countedAt = 0
@@ -50,10 +65,22 @@ export class CallbackQueue {
     return this.tasks.size === 0 && !this.isPaused
   }
 
+  /** The number of the latest task that has started. */
+  get started(): number {
+    return this.added - this.tasks.size
+  }
+
+  /** How long the oldest task has been waiting. */
+  get waitedMs(): number {
+    const { first } = this.tasks
+    return first === undefined ? 0 : this.clock.now() - first.addedAt
+  }
+
   /** Queues a task that keeps `dataBytes` in memory. It runs in a microtask at the earliest. */
   add(run: Task, dataBytes = 0): void {
     const bytes = TASK_BYTES + dataBytes
-    this.tasks.push({ run, bytes })
+    this.tasks.push({ run, bytes, addedAt: this.clock.now() })
+    this.added++
     this.bytes += bytes
     this.start()
   }
@@ -67,13 +94,16 @@ export class CallbackQueue {
     return true
   }
 
-  /** Resolves when the tasks that are queued now have run. */
-  passed(): Promise<void> {
+  /**
+   * Resolves when the tasks that are queued now have run.
+   * @param heldBytes what the caller holds while it waits, which counts towards the queue's limit
+   */
+  passed(heldBytes = 0): Promise<void> {
     return new Promise((resolve) =>
       this.add(() => {
         resolve()
         return true
-      }),
+      }, heldBytes),
     )
   }
 
@@ -122,17 +152,26 @@ export class CallbackQueue {
 
   /** Begins a new slice after each long turn, and a last one after a row of short turns. */
   private async watchTurns(): Promise<void> {
+    let otherWorkMs = 0
     while (this.turnsLeft > 0) {
       // Other members' callbacks are left out, or two members would lengthen each other's slices.
       const before = this.clock.now() - allCallbacksMs
       // The turn is a real one, so that a test's fake timers cannot stop the queue.
       await new Promise<void>((resolve) => systemClock.defer(resolve))
-      const otherWorkMs = this.clock.now() - allCallbacksMs - before
-      if (otherWorkMs >= SLICE_MS) this.turnsLeft = PAUSE_TURNS
+      const turnMs = this.clock.now() - allCallbacksMs - before
+      otherWorkMs += turnMs
+      if (turnMs >= SLICE_MS) this.turnsLeft = PAUSE_TURNS
       else if (--this.turnsLeft > 0) continue
-      this.leftMs = Math.min(Math.max(otherWorkMs, SLICE_MS), LONGEST_SLICE_MS)
+      this.leftMs = sliceAfter(otherWorkMs)
+      otherWorkMs = 0
       this.isPaused = false
       this.start()
     }
   }
+}
+
+/** The length of the next slice, given the other work since the previous slice began. */
+function sliceAfter(otherWorkMs: number): number {
+  const shareMs = Math.min(SHARE * otherWorkMs, SHARE_LIMIT_MS)
+  return Math.min(Math.max(SLICE_MS, shareMs, otherWorkMs), LONGEST_SLICE_MS)
 }
