@@ -153,12 +153,13 @@ export class MemberLinks implements AsyncDisposable {
     const aborted = (): Error => abortedError(signal, `The request "${name}" to ${member}`)
     if (signal?.aborted) throw aborted()
     let unwatch: (() => void) | undefined
-    const settled = new Promise<RequestResult>((settle, reject) => {
+    const settled = new Promise<RequestResult>((resolve, reject) => {
       const abort = (): void => {
         cancel?.()
         reject(aborted())
       }
       if (signal) unwatch = onAbort(signal, abort)
+      const settle = this.shared.replies.inOrder(member, resolve)
       const request = { handler: name, key: undefined, timeoutMs, form: RAW, data: bytes, settle }
       const cancel = this.shared.request(member, request)
       if (cancel === undefined) reject(requestError(member, name, { outcome: 'overload' }))
@@ -200,6 +201,8 @@ export class MemberLinks implements AsyncDisposable {
     const listed = this.shared.unfinished.callbacks.isFree ? undefined : this.list.member(member)
     if (listed?.state === 'alive') this.shared.update(listed)
     return new Promise((resolve) => {
+      const settle = (result: RequestResult): void =>
+        resolve(result.outcome === 'value' ? toBytes(result) : undefined)
       const cancel = this.shared.request(member, {
         handler: name,
         key: undefined,
@@ -207,7 +210,8 @@ export class MemberLinks implements AsyncDisposable {
         headroom: ASK_HEADROOM,
         form,
         data,
-        settle: (result) => resolve(result.outcome === 'value' ? toBytes(result) : undefined),
+        // A store's replication does not wait for the application's callbacks.
+        settle: isReserved(name) ? settle : this.shared.replies.inOrder(member, settle),
       })
       if (cancel === undefined) resolve(undefined)
     })

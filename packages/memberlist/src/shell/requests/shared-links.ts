@@ -1,6 +1,6 @@
 import { systemClock, within } from '../../clock.ts'
 import { NO_BYTES } from '../../links/content.ts'
-import type { OutgoingRequest } from '../../links/requests/types.ts'
+import type { IncomingRequest, OutgoingRequest } from '../../links/requests/types.ts'
 import { OWN_HANDSHAKES } from '../../links/sockets/handshakes.ts'
 import { LinkNode, linkPorts } from '../../links/sockets/link-node.ts'
 import type { LinkSecurity } from '../../links/sockets/secrets.ts'
@@ -13,6 +13,7 @@ import type { Messages } from '../messaging/messages.ts'
 import { UnfinishedWork } from '../messaging/unfinished.ts'
 import { isReserved, type Serve } from './handlers.ts'
 import { OwnRequests } from './own-requests.ts'
+import { ReplyOrder } from './reply-order.ts'
 
 /** How long closing waits for unfinished work, and then for the peers to read our `bye`. */
 const CLOSE_MS = 1_000
@@ -41,6 +42,7 @@ type User = ReadonlyMap<string, Serve>
  */
 export class SharedLinks {
   readonly unfinished: UnfinishedWork
+  readonly replies: ReplyOrder
   private readonly list: Owner
   private readonly name: string
   private readonly own: OwnRequests
@@ -55,6 +57,7 @@ export class SharedLinks {
     this.list = list
     this.name = list.local.name
     this.unfinished = list.internal.unfinished ?? new UnfinishedWork(systemClock)
+    this.replies = new ReplyOrder(this.unfinished.callbacks)
     this.own = new OwnRequests(this.name, this.serve)
   }
 
@@ -134,16 +137,13 @@ export class SharedLinks {
 
   private async listen(port: number | undefined): Promise<LinkNode> {
     const { local, bound, linkSecurity, internal } = this.list
-    const node = await LinkNode.open({
+    const node: LinkNode = await LinkNode.open({
       name: local.name,
       host: local.host,
       hosts: [bound.host],
       ports: linkPorts(port, bound.port),
       security: linkSecurity,
-      requested: (request) => {
-        if (internal.messages.take(request, node)) return
-        this.serve(request, (response) => node.respond(request, response))
-      },
+      requested: (request) => this.requested(request, node),
       warn: (...given) => internal.messages.warn(...given),
       mayIdle: () => true,
       // These links subscribe to no topics.
@@ -151,6 +151,15 @@ export class SharedLinks {
       gap: () => undefined,
     })
     return node
+  }
+
+  private requested(request: IncomingRequest, node: LinkNode): void {
+    const { callbacks } = this.unfinished
+    const { added } = callbacks
+    const isMessage = this.list.internal.messages.take(request, node)
+    if (!isMessage) this.serve(request, (response) => node.respond(request, response))
+    if (callbacks.added > added)
+      this.replies.queued(request.from, isMessage ? 'message' : 'request')
   }
 
   private async closePort(): Promise<void> {
