@@ -30,6 +30,11 @@ const REFUSAL_TIMEOUT_MS = 1_000
 /** The timeout for a packet that is sent over TCP. It allows for one retransmitted SYN. */
 const PACKET_TIMEOUT_MS = 2_000
 const MAX_OTHER_LABELS = 4
+/**
+ * What an open stream counts for in the queue of callbacks, so that at most 256 wait there. Go sends
+ * without waiting for us, and its bursts would otherwise use up our file descriptors.
+ */
+const SOCKET_BYTES = 64 * 1024
 
 type PushPullKind = 'join' | 'periodic' | 'members-only'
 type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
@@ -325,7 +330,9 @@ export class Exchanges {
       // Closing the stream confirms the message, which must not happen before the listeners run.
       // That delay is our own, so it does not count against the stream's deadline.
       stream.deadline(LONGEST_TIMEOUT_MS)
-      await unfinished.callbacks.passed()
+      // The queue limits the waiting streams. An eviction would make the sender repeat the message.
+      this.limiter.remove(limited)
+      await unfinished.callbacks.passed(SOCKET_BYTES + bytes.length)
       stream.deadline(this.settings.tcpTimeoutMs)
       return
     }
