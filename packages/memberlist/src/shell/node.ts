@@ -98,7 +98,8 @@ export class MemberlistNode implements Effects, Parts {
     this.transport = transport
     this.delegate = delegate
     this.prepared = prepared
-    this.unfinished = new UnfinishedWork(clock)
+    // On a clock that stands still, the queue of callbacks never pauses.
+    this.unfinished = new UnfinishedWork(transport.isDeterministic ? { now: () => 0 } : clock)
     this.events = new Events(prepared.name, this.unfinished.callbacks, ({ type }, error) =>
       this.warnings.callbackFailed(`A listener for "${type}"`, error, type !== 'warning'),
     )

@@ -160,6 +160,8 @@ export class MemoryTransport implements Transport {
   readonly local: Endpoint
   readonly maxPacketBytes: number
   readonly counters: TransportCounters = createCounters()
+  /** @internal */
+  readonly isDeterministic = true
   private readonly network: MemoryNetwork
   private readonly streams: Streams
   private readonly receiveBufferBytes: number

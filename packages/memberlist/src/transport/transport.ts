@@ -23,6 +23,8 @@ export interface Transport extends AsyncDisposable {
    * `data.reason` ECONNREFUSED.
    */
   readonly reportsCrashes?: boolean | undefined
+  /** @internal Whether every run must be the same, however long the member's callbacks take. */
+  readonly isDeterministic?: boolean | undefined
 
   /**
    * Delivers packets and streams to this handler from now on. Called once. Until then, the

@@ -52,7 +52,7 @@ export class UnfinishedWork {
   /** The handlers and `message` listeners that have yet to be called. */
   readonly callbacks: CallbackQueue
 
-  constructor(clock: Clock) {
+  constructor(clock: Pick<Clock, 'now'>) {
     this.callbacks = new CallbackQueue(clock)
   }
 }
