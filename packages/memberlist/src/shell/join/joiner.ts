@@ -106,7 +106,8 @@ export class Joiner {
       signals: [signal, timeout],
       lookUp: (signal) => (lookups = this.resolveEach(addresses, signal, new Map())),
       reach: async (target, signal) => {
-        // Whether a saved address may be joined depends on where the join addresses lead.
+        // The join rule is stricter with an address that we only saved before a restart. It may turn
+        // out to be one of the configured join addresses too, so wait until those are resolved.
         if (seeds.isOnlySaved(target)) await Promise.all(lookups)
         const isTrusted = isAsked ? !seeds.isOnlySaved(target) : rule.trusts(target)
         if (isAsked && isTrusted) seeds.readmit(target.resolved)
