@@ -18,7 +18,10 @@ interface Sample {
 type State =
   /** The line has never been full. `grewAt` is when the window last grew while data was waiting. */
   | { readonly name: 'starting'; grewAt: number }
-  /** The line has been full, but only at a rate at which queued data has no long wait. */
+  /**
+   * The line has been full, but the window was still at least `limits.waitingBytes`. Such a line
+   * quickly carries all the data that may wait in a socket, so it does not count as slow.
+   */
   | { readonly name: 'fast' }
   /** The line is full and thin. It has been so since this time, and this offset in the output. */
   | { readonly name: 'slow'; readonly since: number; readonly offset: number }
@@ -37,7 +40,10 @@ const BURST_MS = 10
 const NEAR_GROWTH = 8
 /** The line keeps up if this share of the awaited bytes is confirmed during a sample. */
 const KEPT_UP_SHARE = 0.75
-/** After the window's last growth, the data that has waited for it is answered within this many. */
+/**
+ * A new link's small window holds data back. Once the window has stopped growing, the peer needs up
+ * to this many round trips to receive that data and answer it.
+ */
 const CATCH_UP_ROUND_TRIPS = 4
 const PIECES_PER_WINDOW = 8
 /** The smallest piece fits into one packet, together with its checkpoint. */

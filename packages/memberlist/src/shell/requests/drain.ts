@@ -53,7 +53,9 @@ export class Drain {
 
   private async stop(name: string): Promise<void> {
     await this.notify(name)
-    // The marker can overtake a large request, so repeat it until no part of one arrives meanwhile.
+    // The peer's response to `MARKER` proves that its earlier small requests have arrived. A large
+    // request travels in parts, which that response can overtake. So we send `MARKER` again until a
+    // whole round trip passes without a new part.
     let parts: number | undefined
     while (parts !== this.links.requestParts(name) && this.awaited(name)) {
       parts = this.links.requestParts(name)
