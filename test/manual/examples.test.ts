@@ -1,17 +1,42 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { runProgram as example } from '../../packages/memberlist/test/shell/programs.ts'
+import { needs } from '../support/platform.ts'
 
 describe('among the example programs,', () => {
-  it('`registry` finds live services by their metadata', async () => {
+  it('`registry` finds live backends by their metadata, and skips one that drains', async () => {
     const program = example('registry')
     expect(await program.ended).toBe(0)
     expect(program.lines).toEqual([
-      'images-1: join -> images at http://10.0.0.1:8080',
-      'images-2: join -> images at http://10.0.0.1:8080, http://10.0.0.2:8080',
-      'images-1: update -> images at http://10.0.0.2:8080',
-      'images-2: leave -> images at nobody',
+      'images-1: join -> the gateway routes to images-1',
+      'images-2: join -> the gateway routes to images-1, images-2',
+      'two requests were answered by images-1, images-2',
+      'images-1: update -> the gateway routes to images-2',
+      'two requests were answered by images-2, images-2',
     ])
+  })
+
+  it('`registry` answers every request while one backend replaces another', async () => {
+    needs('signals')
+    const gateway = example('registry', 'gateway')
+    const [url, address] = (await gateway.line(() => true)).match(/\S*127\.0\.0\.1:\d+/g)
+    const startBackend = async () => {
+      const program = example('registry', 'backend', address)
+      const [name] = (await program.line(() => true)).split(' ')
+      while ((await (await fetch(url)).text()) !== name);
+      return program
+    }
+    const old = await startBackend()
+    await startBackend()
+    old.child.kill('SIGTERM')
+    const statuses = new Set()
+    while (old.child.exitCode === null) {
+      const response = await fetch(url)
+      await response.text()
+      statuses.add(response.status)
+    }
+    expect(old.child.exitCode).toBe(0)
+    expect(statuses).toEqual(new Set([200]))
   })
 
   it('`counter` reaches the same total on every member', async () => {
