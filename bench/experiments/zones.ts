@@ -9,6 +9,8 @@ import {
 } from './zones-measure.ts'
 
 const NODES = 150
+/** In a cluster of this size, a member also sends its change directly to all the others. */
+const FEW_NODES = 60
 
 /** A run with news has one change for each member at most. */
 const sizesOf: Readonly<Record<Context['form'], { runs: number; newsForMs: number }>> = {
@@ -46,6 +48,7 @@ export const zones: Experiment = {
         row('of that, gossip packets', 'gossip', 2, ' KB/s'),
         row('of that, news on probes', 'onProbes', 2, ' KB/s'),
         row('of that, push/pull', 'pushPull', 2, ' KB/s'),
+        row(`the same sum with ${FEW_NODES} members`, 'totalOfFew', 2, ' KB/s'),
         row('between zones: probes themselves', 'probes', 2, ' KB/s'),
         row('news reaches all, median', 'median', 2, ' s'),
         row('news reaches all, p99', 'p99', 2, ' s'),
@@ -68,11 +71,11 @@ export const zones: Experiment = {
 
 async function figuresOf(context: Context, hasPolicy: boolean) {
   const { runs, newsForMs } = sizesOf[context.form]
-  const measure = (load: ZonesTask['load']): Promise<ZonesOutcome[]> =>
+  const measure = (load: ZonesTask['load'], nodes = NODES): Promise<ZonesOutcome[]> =>
     context.measure(
       Array.from({ length: runs }, (_, index) => ({
         kind: 'zones',
-        nodes: NODES,
+        nodes,
         seed: index + 1,
         hasPolicy,
         load,
@@ -81,13 +84,21 @@ async function figuresOf(context: Context, hasPolicy: boolean) {
   const news = await measure(newsForMs)
   const partitions = await measure('partition')
   const crashes = await measure('crash')
-  const rate = (kind: keyof ZonesOutcome['bytes']): number =>
-    news.reduce((sum, { bytes }) => sum + bytes[kind], 0) / (runs * (newsForMs + NEWS_EVERY_MS))
+  const fewForMs = FEW_NODES * NEWS_EVERY_MS
+  const newsOfFew = await measure(fewForMs, FEW_NODES)
+  const rate = (kind: keyof ZonesOutcome['bytes'], outcomes = news, forMs = newsForMs): number =>
+    outcomes.reduce((sum, { bytes }) => sum + bytes[kind], 0) / (runs * (forMs + NEWS_EVERY_MS))
+  const total = (outcomes: ZonesOutcome[], forMs: number): number =>
+    (['gossip', 'onProbes', 'pushPull'] as const).reduce(
+      (sum, kind) => sum + rate(kind, outcomes, forMs),
+      0,
+    )
   const seconds = news.flatMap(({ newsMs }) => newsMs.map((ms) => ms / 1_000))
   const healed = (outcomes: readonly ZonesOutcome[]): number[] =>
     outcomes.map(({ healedMs }) => (healedMs ?? Number.POSITIVE_INFINITY) / 1_000)
   return {
-    total: rate('gossip') + rate('onProbes') + rate('pushPull'),
+    total: total(news, newsForMs),
+    totalOfFew: total(newsOfFew, fewForMs),
     gossip: rate('gossip'),
     onProbes: rate('onProbes'),
     pushPull: rate('pushPull'),
