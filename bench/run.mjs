@@ -21,6 +21,7 @@ const published = [
   'objects',
   'growth',
   'crash',
+  'news',
   'burst',
   'wan',
   'cluster',

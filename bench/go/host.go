@@ -19,6 +19,7 @@ type host struct {
 	members []*memberlist.Memberlist
 	log     verdictLog
 	counter messageCounter
+	witness witness
 }
 
 // start creates members on free ports of 127.0.0.1, or of Host, with LAN settings. Quiet ones do
@@ -44,6 +45,10 @@ func (h *host) start(asked request) (any, error) {
 		}
 		if asked.Counting {
 			config.Delegate = &h.counter
+		}
+		if asked.Witness {
+			h.witness.seenAt = map[string]float64{}
+			config.Delegate, config.Events = &h.witness, &h.witness
 		}
 		if asked.Quiet {
 			config.ProbeInterval, config.GossipInterval, config.PushPullInterval = 0, 0, 0

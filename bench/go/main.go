@@ -28,7 +28,10 @@ type request struct {
 	StateBytes     int    `json:"stateBytes"`
 	Log            bool   `json:"log"`
 	Counting       bool   `json:"counting"`
+	Witness        bool   `json:"witness"`
 	Host           string `json:"host"`
+	// tell, seen
+	Kind string `json:"kind"`
 	// line
 	BitsPerSecond float64 `json:"bitsPerSecond"`
 	// burst
@@ -61,6 +64,8 @@ func main() {
 		"pull":       members.pull,
 		"counts":     members.counts,
 		"untilCount": members.untilCount,
+		"tell":       members.tell,
+		"seen":       members.seen,
 		"burst":      members.burst,
 		"received":   members.received,
 		"verdicts":   members.verdicts,

@@ -28,6 +28,13 @@ const headlines: readonly Headline[] = [
     zh: '发现 60 个进程中有 20 个崩溃所需的时间',
   },
   {
+    benchmark: 'news',
+    id: 'median, update among 20',
+    unit: 'ms',
+    en: "Time until all 20 members know of a change to one's metadata",
+    zh: '20 个成员全部得知其中一个的元数据变更所需的时间',
+  },
+  {
     benchmark: 'memory',
     id: 'headline',
     unit: 'MiB',

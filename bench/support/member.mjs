@@ -21,6 +21,9 @@ const quietSettings = {
 const members = []
 const links = []
 let received = 0
+/** When the first member saw each join, change and leave, by the machine's clock. */
+const seenAt = new Map()
+const nowMs = () => performance.timeOrigin + performance.now()
 let watch
 let watched
 
@@ -33,6 +36,7 @@ const operations = {
     key,
     retransmitMultiplier,
     stateBytes,
+    witness,
     host,
   }) {
     const state = stateBytes && randomBytes(stateBytes)
@@ -48,6 +52,12 @@ const operations = {
         bind: { host: host ?? '127.0.0.1', port: 0 },
       })
       member.on('message', () => received++)
+      for (const kind of witness ? ['join', 'update', 'leave'] : []) {
+        member.on(kind, (event) => {
+          const news = `${kind} ${event.member.name}`
+          if (!seenAt.has(news)) seenAt.set(news, nowMs())
+        })
+      }
       members.push(member)
     }
     return { addresses: members.map(({ bound }) => `${bound.host}:${bound.port}`) }
@@ -85,6 +95,22 @@ const operations = {
     const [member] = members
     while (member.members.length !== count) await new Promise((next) => member.once('event', next))
     return {}
+  },
+
+  /** The first member joins the target, changes its metadata or leaves. Answers when it began. */
+  async tell({ kind, target }) {
+    const [member] = members
+    const atMs = nowMs()
+    if (kind === 'join') await member.join([target])
+    else if (kind === 'update') await member.updateMeta(kind)
+    else await member.leave()
+    return { atMs }
+  },
+
+  /** Waits until the first member has seen that news of that member, and answers when it did. */
+  async seen({ kind, node }) {
+    while (!seenAt.has(`${kind} ${node}`)) await sleep(100)
+    return { atMs: seenAt.get(`${kind} ${node}`) }
   },
 
   /** Every member sends so many messages at once. Answers when all calls have ended. */
