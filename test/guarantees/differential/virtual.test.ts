@@ -1,9 +1,10 @@
 // @module-tag simulation
+
+import { Queue } from '@hearsay/memberlist/internal'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Link } from '../../../packages/memberlist/src/links/link.ts'
 import { Links } from '../../../packages/memberlist/src/links/links.ts'
 import { Log } from '../../../packages/memberlist/src/links/topics/log.ts'
-import { Queue } from '../../../packages/toolkit/src/common/queue.ts'
 import { Joining } from '../../../packages/toolkit/src/node/lifecycle/joining.ts'
 import { Inbox } from '../../../packages/toolkit/src/node/messages/inbox.ts'
 import { Outbox } from '../../../packages/toolkit/src/node/messages/outbox.ts'

@@ -1,4 +1,4 @@
-import { Queue } from '../common/queue.ts'
+import { Queue } from '@hearsay/memberlist/internal'
 import { sizeOf } from '../common/size.ts'
 import type { Share } from '../node/load/memory.ts'
 import type { Job, Slices } from '../node/load/slices.ts'

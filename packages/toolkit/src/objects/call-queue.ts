@@ -1,7 +1,6 @@
-import { backoff, detached } from '@hearsay/memberlist/internal'
+import { backoff, detached, Queue } from '@hearsay/memberlist/internal'
 import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { decodeOne } from '../codec/values.ts'
-import { Queue } from '../common/queue.ts'
 import { channels, decodeHeaders, trace } from '../common/tracing.ts'
 import type { Job } from '../node/load/slices.ts'
 import type { ClusterNode } from '../node/node.ts'

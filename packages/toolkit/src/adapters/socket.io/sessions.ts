@@ -1,5 +1,5 @@
+import { type Place, Queue } from '@hearsay/memberlist/internal'
 import type { Session } from 'socket.io-adapter'
-import { type Place, Queue } from '../../common/queue.ts'
 import type { Share } from '../../node/load/memory.ts'
 
 export type SocketState = Omit<Session, 'missedPackets'>

@@ -1,5 +1,4 @@
-import { detached } from '@hearsay/memberlist/internal'
-import { Queue } from '../../common/queue.ts'
+import { detached, Queue } from '@hearsay/memberlist/internal'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Holding } from '../holder/holding.ts'
 import { type LockOrder, LockRequest } from './lock-request.ts'

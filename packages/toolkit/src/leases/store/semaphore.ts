@@ -1,4 +1,4 @@
-import { Queue } from '../../common/queue.ts'
+import { Queue } from '@hearsay/memberlist/internal'
 
 /**
  * Limits how many callers run at once. Urgent callers are admitted first, and callers of the same

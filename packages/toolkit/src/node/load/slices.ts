@@ -1,5 +1,4 @@
-import { attached, detached } from '@hearsay/memberlist/internal'
-import { type Place, Queue } from '../../common/queue.ts'
+import { attached, detached, type Place, Queue } from '@hearsay/memberlist/internal'
 import type { Clock, Runtime } from '../../runtime/runtime.ts'
 
 /** The minimum time that the application's callbacks get in each turn of the event loop. */

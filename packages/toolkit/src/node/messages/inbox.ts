@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
+import { type Place, Queue } from '@hearsay/memberlist/internal'
 import { type GapReason, linkLimits, type Messages } from '@hearsay/memberlist/links'
 import { BYTES, decodeValues } from '../../codec/values.ts'
-import { type Place, Queue } from '../../common/queue.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Share } from '../load/memory.ts'

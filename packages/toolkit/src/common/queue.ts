@@ -1,1 +1,0 @@
-export { type Place, Queue } from '@hearsay/memberlist/internal'
