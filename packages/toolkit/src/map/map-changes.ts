@@ -1,7 +1,7 @@
 import { Queue } from '@hearsay/memberlist/internal'
 import { sizeOf } from '../common/size.ts'
 import type { Share } from '../node/load/memory.ts'
-import type { Job, Slices } from '../node/load/slices.ts'
+import type { Backlog, Slices } from '../node/load/slices.ts'
 import type { ReplicatedMap } from './replicated-map.ts'
 
 export interface Change {
@@ -64,7 +64,7 @@ export class MapChanges {
  * added and deleted again before the listeners see it is forgotten. So the recorded keys are
  * limited to those that are in the map or that the listeners have seen.
  */
-class ChangeBacklog implements Job {
+class ChangeBacklog implements Backlog {
   isScheduled = false
   private readonly map: ReplicatedMap
   private readonly share: Share

@@ -2,7 +2,7 @@ import { backoff, detached, Queue } from '@hearsay/memberlist/internal'
 import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { decodeOne } from '../codec/values.ts'
 import { channels, decodeHeaders, trace } from '../common/tracing.ts'
-import type { Job } from '../node/load/slices.ts'
+import type { Backlog } from '../node/load/slices.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { REQUEST_BYTES, RequestAdmission } from '../node/requests/admission.ts'
 import type { Caller } from '../node/requests/caller.ts'
@@ -74,7 +74,7 @@ const pauseMs = backoff(FIRST_PAUSE_MS, 400)
  * Runs the calls to one open object in order. It yields to the event loop when the time slice for
  * application code is used up.
  */
-export class CallQueue implements Job {
+export class CallQueue implements Backlog {
   isScheduled = false
   /** Resolves after `close` was called, once no call is running any more. */
   readonly ended: Promise<void>

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Clock } from '../../runtime/runtime.ts'
 
 /** The job or handler that has made a call, if a stopping process can tell. */
-export interface Caller {
+export interface CallingWork {
   /** False once the application's code has ended, although its lock may not be released yet. */
   isRunning: boolean
   /** True for a handler, and for the jobs that a handler has begun. */
@@ -10,7 +10,7 @@ export interface Caller {
 }
 
 /** The work under one lock, or one stream from its `start` to its last chunk. */
-export interface Job extends Caller {
+export interface Job extends CallingWork {
   readonly name: string
   /** Undefined if the job began before the shutdown. */
   readonly beganAt: number | undefined
@@ -19,7 +19,7 @@ export interface Job extends Caller {
 /** A call that wants to begin a job. If it is held back, it is later resumed or refused. */
 export interface JobCall {
   readonly name: string
-  readonly caller: Caller | undefined
+  readonly caller: CallingWork | undefined
   resume(): void
   refuse(): void
 }
@@ -38,7 +38,7 @@ const STALL_MARGIN_MS = 250
 /** A process that handles its signal itself may stay in the state `stopping` for ever. */
 const MAX_TIMED_NAMES = 10_000
 
-const callers = new AsyncLocalStorage<Caller>()
+const callers = new AsyncLocalStorage<CallingWork>()
 
 /**
  * Tracks the jobs that a shutdown lets finish. A busy process is never idle, so each wait is for the
@@ -95,12 +95,12 @@ export class RunningWork {
     return !this.hasEarlierJobs && [...this.jobs].every((job) => job.isForHandler)
   }
 
-  get caller(): Caller | undefined {
+  get caller(): CallingWork | undefined {
     return callers.getStore()
   }
 
   /** Whether this caller may begin a job of this name now. */
-  admits(name: string, caller: Caller | undefined): boolean {
+  admits(name: string, caller: CallingWork | undefined): boolean {
     if (this.state !== 'finishing') return this.state === 'serving' || this.state === 'stopping'
     if (caller?.isRunning === true) return true
     return this.hasEarlierJobs && this.durationOf(name) <= this.admittedMs
@@ -115,7 +115,7 @@ export class RunningWork {
   }
 
   /** Registers a job. The caller must `end` it. */
-  begin(name: string, caller: Caller | undefined): Job {
+  begin(name: string, caller: CallingWork | undefined): Job {
     const beganAt = this.isStopping ? this.clock.now() : undefined
     const job = { name, beganAt, isRunning: true, isForHandler: caller?.isForHandler === true }
     this.jobs.add(job)
@@ -123,7 +123,7 @@ export class RunningWork {
   }
 
   /** Runs the application's code, so that its calls are known to come from `caller`. */
-  run<Result>(caller: Caller, code: () => Result): Result {
+  run<Result>(caller: CallingWork, code: () => Result): Result {
     return this.isStopping ? callers.run(caller, code) : code()
   }
 

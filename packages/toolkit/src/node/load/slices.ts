@@ -21,8 +21,8 @@ const LONG_RUN_MS = 100
  */
 export const BATCH = 50
 
-/** Work that runs one step at a time, taking turns with other jobs. */
-export interface Job {
+/** A backlog of callbacks. It runs one step at a time, taking turns with the other backlogs. */
+export interface Backlog {
   isScheduled: boolean
   /** Does one step. Returns whether there is more to do. It must not throw. */
   step(): boolean
@@ -45,8 +45,8 @@ export interface Limit {
 
 /**
  * Limits how long the application's callbacks, such as listeners and handlers, run in each turn of
- * the event loop. That time is called a slice. Work that does not fit is queued in jobs (see
- * `Job`), which are served round-robin. Timers and hearsay's own messages run between slices, so
+ * the event loop. That time is called a slice. Work that does not fit waits in backlogs (see
+ * `Backlog`), which are served round-robin. Timers and hearsay's own messages run between slices, so
  * leases are renewed however much work is waiting.
  *
  * Callbacks get as much time as the application's other work. If that work has taken 100 ms since
@@ -61,7 +61,7 @@ export class Slices {
   limit: Limit | undefined
   private readonly clock: Clock
   private readonly afterPromises: Runtime['afterPromises']
-  private readonly jobs = new Queue<Job>()
+  private readonly backlogs = new Queue<Backlog>()
   private readonly calls = new TaskQueue(this)
   /**
    * The state of the current event loop turn. In `idle`, no end-of-turn task is scheduled. In
@@ -97,10 +97,10 @@ export class Slices {
     return this.isEarly && this.unsettled < BATCH
   }
 
-  /** Whether this turn's slice has time left. Waiting jobs have priority over new callbacks. */
+  /** Whether this turn's slice has time left. Backlogs have priority over new callbacks. */
   get isEarly(): boolean {
     if (this.runEndsAt !== undefined) return this.clock.now() < this.runEndsAt
-    return this.jobs.size === 0 && this.beginRun()
+    return this.backlogs.size === 0 && this.beginRun()
   }
 
   /** The total time spent in callbacks since the process started. */
@@ -133,10 +133,10 @@ export class Slices {
     this.unsettled = BATCH
   }
 
-  schedule(job: Job): void {
-    if (job.isScheduled) return
-    job.isScheduled = true
-    this.jobs.push(job)
+  schedule(backlog: Backlog): void {
+    if (backlog.isScheduled) return
+    backlog.isScheduled = true
+    this.backlogs.push(backlog)
     if (this.turn === 'idle') this.openTurn(0)
   }
 
@@ -171,7 +171,7 @@ export class Slices {
     // still pending. Their time belongs to this turn, so `endRun` calls `closeTurn` once they have
     // run.
     if (this.runEndsAt !== undefined) return
-    if (this.jobs.size > 0 && this.beginRun()) this.runBatch()
+    if (this.backlogs.size > 0 && this.beginRun()) this.runBatch()
     else this.closeTurn()
   }
 
@@ -181,7 +181,7 @@ export class Slices {
     // After a slow turn, keep measuring time for one more turn. Slow callbacks delay the timer that
     // measures event loop lag, and that timer then calls `blocked`. In the `idle` state, `blocked`
     // would count the callbacks' time as the application's other work.
-    if (this.jobs.size === 0 && applicationMs + usedMs <= SLICE_MS) this.turn = 'idle'
+    if (this.backlogs.size === 0 && applicationMs + usedMs <= SLICE_MS) this.turn = 'idle'
     else this.openTurn(Math.max(0, Math.min(applicationMs, carriedMs + applicationMs - usedMs)))
   }
 
@@ -210,23 +210,23 @@ export class Slices {
   }
 
   private readonly continueRun = (): void => {
-    if (this.jobs.size === 0 || !this.isEarly) {
+    if (this.backlogs.size === 0 || !this.isEarly) {
       this.endRun()
       return
     }
     this.unsettled = 0
     this.afterPromises(this.continueRun)
     // Leave the current async context. It may belong to one of the application's requests, which
-    // has nothing to do with the queued jobs.
+    // has nothing to do with the queued callbacks.
     detached(() => this.runBatch())
   }
 
   private runBatch(): void {
-    const { jobs } = this
-    while (jobs.size > 0 && this.hasTime) {
-      const job = jobs.shift()
-      if (job?.step() === true) jobs.push(job)
-      else if (job !== undefined) job.isScheduled = false
+    const { backlogs } = this
+    while (backlogs.size > 0 && this.hasTime) {
+      const backlog = backlogs.shift()
+      if (backlog?.step() === true) backlogs.push(backlog)
+      else if (backlog !== undefined) backlog.isScheduled = false
     }
   }
 
@@ -245,7 +245,7 @@ export class Slices {
  * A queue of tasks that run in order, within time slices. Each task counts as an async callback,
  * and must not throw.
  */
-export class TaskQueue implements Job {
+export class TaskQueue implements Backlog {
   isScheduled = false
   private readonly slices: Slices
   private readonly tasks = new Queue<() => void>()

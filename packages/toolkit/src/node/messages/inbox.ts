@@ -5,7 +5,7 @@ import { BYTES, decodeValues } from '../../codec/values.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Share } from '../load/memory.ts'
-import { BATCH, type Job, type Slices } from '../load/slices.ts'
+import { BATCH, type Backlog, type Slices } from '../load/slices.ts'
 
 /**
  * Receives the messages of one topic. It is responsible for calling the application's listeners
@@ -86,7 +86,7 @@ interface Entry {
  * in order of arrival. They wait here instead of in the socket, so that requests and timers do not
  * have to wait for the whole backlog.
  */
-export class Inbox implements Job {
+export class Inbox implements Backlog {
   isScheduled = false
   private readonly host: InboxHost
   private readonly entries = new Queue<Entry>()
