@@ -68,9 +68,14 @@ export class Leaving {
   ): Promise<boolean> {
     while (!isDone()) {
       if (this.clock.now() >= Math.min(deadline, stallsAt())) return false
-      await this.idle.wait(POLL_MS)
+      await this.nextCheck()
     }
     return true
+  }
+
+  /** Resolves when a waiting step should check again: once some work has ended, or after a moment. */
+  nextCheck(): Promise<void> {
+    return this.idle.wait(POLL_MS)
   }
 
   /**

@@ -264,18 +264,25 @@ async function waitForAbandoned({ node, shutdown }: Run): Promise<void> {
  * Takes no new work, and waits for the locks, streams and handlers that have begun during the
  * shutdown. Handlers come second because a job may ask one, and they may leave further jobs behind.
  */
-async function finishJobs({ node, graceMs, deadline }: Run): Promise<void> {
+async function finishJobs(run: Run): Promise<void> {
+  const { node, graceMs } = run
   const { work } = node.leaving
-  const haveEnded = (): boolean => {
-    work.relieveStall()
-    return !work.hasJobs
-  }
   work.restrict('finishing')
-  await node.leaving.until(() => haveEnded() || work.onlyServesHandlers, deadline)
+  await waitForJobs(run, () => !work.hasJobs || work.onlyServesHandlers)
   const handlersEnd = node.leaving.deadlineIn(graceMs)
   await node.callAll(graceMs, (each) => each.finishHandlers?.(handlersEnd))
-  await node.leaving.until(haveEnded, deadline)
+  await waitForJobs(run, () => !work.hasJobs)
   work.restrict('finished')
+}
+
+/** Waits for the last jobs. Meanwhile it admits the held-back calls that a stalled job may need. */
+async function waitForJobs({ node, deadline }: Run, isDone: () => boolean): Promise<void> {
+  const { clock, leaving } = node
+  for (;;) {
+    leaving.work.relieveStall()
+    if (isDone() || clock.now() >= deadline) return
+    await leaving.nextCheck()
+  }
 }
 
 function completeWork({ node, totalMs, deadline }: Run): Promise<void> {
