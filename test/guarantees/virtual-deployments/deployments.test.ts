@@ -176,6 +176,16 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['locks'],
       episodes: [{ situation: 'waiter misses writes in long steps', faults: [] }],
     },
+    lockSlowAfterCopy: {
+      seed: 5,
+      size: 2,
+      most: 2,
+      roundTripMs: 10,
+      keeps: 'name and address',
+      line: { kbitPerPeer: 64, queueMs: 20, every: 1 },
+      checkers: ['claimsOnce', 'claimsNotLost', 'singleton', 'locks', 'waits', 'bulk', 'requests'],
+      episodes: [{ faults: [] }, { change: 'one restart', faults: [] }],
+    },
     objectAfterTotalLoss: {
       seed: 2,
       size: 1,

@@ -67,7 +67,9 @@ export function bulk(context: Context): Checker {
       const lacking = running.filter(({ cluster }) => cluster.map('bulk').size < keys)
       const mustFetch = waits.isLocked && running.length - lacking.length > 1
       for (const { id, cluster } of lacking) {
-        if (mustFetch || cluster.health().status === 'joining') waits.copyingAt.set(id, now)
+        const isJoining = cluster.health().status === 'joining'
+        if (isJoining) waits.firstCopyAt.set(id, now)
+        if (mustFetch || isJoining) waits.copyingAt.set(id, now)
       }
     },
     unsettled,

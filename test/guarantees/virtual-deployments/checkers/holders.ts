@@ -6,7 +6,7 @@ import { isAlive, type Replica } from '../fleet.ts'
 import { DEFAULT_LEASE_MS } from '../plan.ts'
 import type { Context } from './checker.ts'
 import { Tokens } from './tokens.ts'
-import { longestWaitMs } from './waits.ts'
+import { hasJustCopied, longestWaitMs } from './waits.ts'
 
 /** A holder keeps the default lease if its event loop runs this often. */
 const LONGEST_STEP_MS = 2_500
@@ -131,7 +131,9 @@ export class Holders {
     // A process that blocks while its grant is on the way has the lease without knowing it.
     const limitMs = longestWaitMs(fleet, replica) + fleet.extraLeaseMs
     if (vacantMs <= limitMs || fleet.convergedAt === 0) return
-    if (excuses.use(findExcuse?.())) this.heldAt = fleet.now
+    if (this.name === 'lock' && hasJustCopied(fleet, replica)) {
+      excuses.useOnce('lockSlowAfterCopy', replica.id)
+    } else if (excuses.use(findExcuse?.())) this.heldAt = fleet.now
     else fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
   }
 

@@ -8,6 +8,9 @@ const CALM_MS = 2_000
 const ROUND_TRIPS = 10
 /** The first process waits this long if stale DNS lists addresses that refuse. */
 const REFUSED_MS = 6_000
+const SLOWEST_KBIT = 64
+/** On the slowest line, a new process has a free lock this long after its copy of the maps. */
+const AFTER_COPY_MS = 5_000
 
 /** How long a call of this replica may wait for a decision in the present episode. */
 export function longestWaitMs(fleet: Fleet, caller: Replica): number {
@@ -22,6 +25,12 @@ export function longestWaitMs(fleet: Fleet, caller: Replica): number {
   const blocked = fleet.onlyBlocked
   const isPromised = blocked !== undefined && blocked !== caller && running.length > plan.minimum
   return isPromised ? BLOCKED_MS + travelMs : Infinity
+}
+
+/** Whether the caller is new, and has only just copied the maps over the slowest supported line. */
+export function hasJustCopied({ plan, troubles, bulk, now }: Fleet, caller: Replica): boolean {
+  if (plan.line?.kbitPerPeer !== SLOWEST_KBIT || troubles.length > 0) return false
+  return now <= (bulk.firstCopyAt.get(caller.id) ?? -Infinity) + AFTER_COPY_MS
 }
 
 /** A claim or a free lock is decided soon, also while one other process is blocked or cut off. */
@@ -42,7 +51,8 @@ export function waits(context: Context): Checker {
     if (replica.state !== 'running' || troubles !== fleet.troubles) return
     const waitedMs = tookMs - ROUND_TRIPS * fleet.plan.roundTripMs
     if (tookMs > longestWaitMs(fleet, replica)) {
-      fail(`a ${isClaim ? 'claim' : 'free lock'} at ${id} took ${tookMs} ms`)
+      if (!isClaim && hasJustCopied(fleet, replica)) excuses.useOnce('lockSlowAfterCopy', id)
+      else fail(`a ${isClaim ? 'claim' : 'free lock'} at ${id} took ${tookMs} ms`)
     } else if (troubles.length === 0 && waitedMs > CALM_MS) excuses.use('slowWithTooFew')
     else if (waitedMs > BLOCKED_MS) excuses.use('slowInFault')
   }
