@@ -44,6 +44,12 @@ it.each([
   },
 )
 
+it('under --unhandled-rejections=strict, a late call that nobody catches ends the process', async () => {
+  const flag = '--unhandled-rejections=strict'
+  const { code } = await stopWorker({ hasTimers: true, isPlanned: true }, [flag, program])
+  expect(code).toBe(1)
+})
+
 it("the guide's queue worker finishes every job that it has taken", async () => {
   const queue = `import { setTimeout as sleep } from 'node:timers/promises'
     const step = (name) => console.log(JSON.stringify({ step: name }))
