@@ -6,4 +6,4 @@ import { createRequire } from 'node:module'
 // `process.getBuiltinModule` would avoid it too, but Node 21 and 22.0 to 22.2 lack that function.
 const http = createRequire(import.meta.url)('node:http') as typeof Http
 
-export const { createServer, request, STATUS_CODES } = http
+export const { Agent, createServer, request, STATUS_CODES } = http

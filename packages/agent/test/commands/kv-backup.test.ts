@@ -1,9 +1,10 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import http from 'node:http'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import { openGoExampleStore, openNativeStore } from '@hearsay/kv'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { entryLines, headerLine, lastLine, partOf } from '../../src/contract/export-format.ts'
@@ -348,4 +349,13 @@ test('Import reads a gzipped backup from a file or a pipe, and fails if the back
   expect((await imported(bytes.with(-1, 9))).failure.message).toMatch(/damaged gzip.*Nothing/)
   expect(JSON.parse((await imported(bytes)).stdout).keys).toBe(50)
   expect(JSON.parse((await ask(['kv', 'import'], bytes)).stdout).keys).toBe(50)
+})
+
+test("export and import avoid Node's global HTTP agent, which may lead to a proxy", async () => {
+  const { ask, file } = await agentWith(['a'])
+  const viaGlobalAgent = vi.spyOn(http.globalAgent, 'addRequest')
+  onTestFinished(() => viaGlobalAgent.mockRestore())
+  writeFileSync(file, (await ask(['kv', 'export'])).stdout)
+  expect((await ask(['kv', 'import', file])).exitCode).toBe(0)
+  expect(viaGlobalAgent).not.toHaveBeenCalled()
 })

@@ -5,7 +5,7 @@ import { bytesFromText } from '@hearsay/memberlist'
 import type { z } from 'zod'
 import { incompleteHeader } from '../../contract/incomplete-header.ts'
 import { CommandFailure, exitCodes, systemCode, usageFailure } from '../../failure.ts'
-import { request as overHttp, STATUS_CODES } from '../../node-http.ts'
+import { Agent, request, STATUS_CODES } from '../../node-http.ts'
 import { printable } from '../../output/printable.ts'
 import { partsOf } from '../../output/streams.ts'
 
@@ -29,12 +29,19 @@ export interface Call {
 }
 
 const partBytes = 65_536
+/** The timeout closes an idle connection before the agent does. */
+const poolOptions = { keepAlive: true, timeout: 5_000 }
 
 export class ApiClient {
   /** Called once, at the first response which says that the agent may still lack keys. */
   onIncomplete: (() => void) | undefined
   private readonly options: ApiClientOptions
   private readonly signal: AbortSignal
+  /**
+   * The connections that calls reuse. Node's global pool would send the token to an HTTP proxy if
+   * NODE_USE_ENV_PROXY is set.
+   */
+  private pool: InstanceType<typeof Agent> | undefined
 
   constructor(options: ApiClientOptions, signal: AbortSignal) {
     this.options = options
@@ -82,12 +89,13 @@ export class ApiClient {
       ...(bytes !== undefined && { 'content-type': type, 'content-length': bytes.length }),
       ...call.headers,
     }
-    const request = http.startsWith('https:') ? (await import('node:https')).request : overHttp
-    const outgoing = request(`${http}${path}`, {
+    const scheme = http.startsWith('https:') ? await import('node:https') : { Agent, request }
+    this.pool ??= new scheme.Agent(poolOptions)
+    const outgoing = scheme.request(`${http}${path}`, {
       method,
       headers,
       signal: this.signal,
-      agent: call.keepAlive === true ? undefined : false,
+      agent: call.keepAlive === true ? this.pool : false,
     })
     // The timeout restarts whenever a part of the request body is sent.
     const timeoutMs = timeout + takesMs
