@@ -1,4 +1,12 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Keyring } from '@hearsay/memberlist'
@@ -216,6 +224,32 @@ describe('A data directory', () => {
     writeFileSync(join(directory, 'agent.pid'), `${process.ppid} 1\n`)
     await new DataDirectory(directory).release()
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
+  })
+
+  test('has a pid file that holds the process id alone, for `kill`', () => {
+    const { path } = new DataDirectory(directory)
+    expect(readFileSync(join(path, 'agent.pid'), 'utf8')).toBe(`${process.pid}\n`)
+  })
+
+  test('can be taken over when agent.started shows that the process id was reused', async () => {
+    needs('/proc')
+    writeFileSync(join(directory, 'agent.pid'), `${process.ppid}\n`)
+    writeFileSync(join(directory, 'agent.started'), `${process.ppid} 1\n`)
+    await new DataDirectory(directory).release()
+    expect(readdirSync(directory)).toEqual([])
+  })
+
+  test('is not taken over because of the start time of an earlier owner', async () => {
+    writeFileSync(join(directory, 'agent.pid'), `${process.ppid}\n`)
+    writeFileSync(join(directory, 'agent.started'), '999999999 1\n')
+    const failure = await failureOf(() => new DataDirectory(directory))
+    expect(failure.code).toBe('ERR_DATA_DIR_IN_USE')
+  })
+
+  test('is gone if an agent with the same process id in another container has replaced it', () => {
+    const data = new DataDirectory(directory)
+    writeFileSync(join(directory, 'agent.started'), `${process.pid} 1\n`)
+    expect(data.isGone).toBe(true)
   })
 
   test('leaves the pid file in place when it is released, if another agent has overwritten that file', async () => {

@@ -37,7 +37,8 @@ const maxKnownMembers = 256
  *
  * Only one process may use it at a time, so `open` takes a kernel lock. Releases up to 0.5 ignore
  * that lock, so the owner also writes its process id to `agent.pid`. After a crash, another program
- * may get the same id. On Linux, the file therefore holds the process's start time too.
+ * may get the same id. The owner therefore writes its id and, on Linux, its start time to
+ * `agent.started`. `agent.pid` holds the id alone, because operators pass its content to `kill`.
  */
 export class DataDirectory {
   readonly keyringPath: string
@@ -54,10 +55,8 @@ export class DataDirectory {
   private saved = ''
   /** The content of `members.json` that the disk has refused. Later changes build on it. */
   private unsaved: z.infer<typeof membersSchema> | undefined
-  /**
-   * The text that this process wrote to `agent.pid`. It is undefined if the disk refused the write.
-   */
-  private locked: string | undefined
+  /** The texts of `agent.pid` and `agent.started` by path, if the disk accepted the writes. */
+  private readonly written = new Map<string, string>()
   private kernelLock: DirectoryLock | undefined
 
   /**
@@ -116,7 +115,7 @@ export class DataDirectory {
   }
 
   private lock(path: string): void {
-    const ours = `${process.pid} ${startOf(process.pid) ?? ''}\n`
+    const ours = `${process.pid}\n`
     try {
       writeFileSync(this.lockPath, ours, { flag: 'wx', mode: 0o600 })
     } catch (error) {
@@ -125,7 +124,12 @@ export class DataDirectory {
       if (owner !== undefined) throw inUse(path, owner)
       writeFileSync(this.lockPath, ours, { mode: 0o600 })
     }
-    this.locked = ours
+    this.written.set(this.lockPath, ours)
+    const started = `${process.pid} ${startOf(process.pid) ?? ''}\n`
+    // An agent that crashed may have left the file, and may have run as another user.
+    rmSync(startedPathIn(path), { force: true })
+    writeFileSync(startedPathIn(path), started, { mode: 0o600 })
+    this.written.set(startedPathIn(path), started)
   }
 
   /**
@@ -133,9 +137,8 @@ export class DataDirectory {
    * still accepts writes to deleted files that are open, but discards them when the process exits.
    */
   get isGone(): boolean {
-    if (this.locked === undefined) return false
     try {
-      return readFileSync(this.lockPath, 'utf8') !== this.locked
+      return [...this.written].some(([path, text]) => readFileSync(path, 'utf8') !== text)
     } catch (error) {
       return systemCode(error) === 'ENOENT'
     }
@@ -242,13 +245,14 @@ export class DataDirectory {
   }
 
   /**
-   * Removes `agent.pid` and releases the kernel lock. A failure to remove the file is harmless,
-   * because the next start sees that the process in it has exited.
+   * Removes `agent.pid` and `agent.started`, and releases the kernel lock. A failure to remove the
+   * files is harmless, because the next start sees that the process in them has exited.
    */
   async release(): Promise<void> {
     try {
-      // If the directory was deleted, the file at this path may now belong to another agent.
-      if (!this.isGone) rmSync(this.lockPath, { force: true })
+      // If the directory was deleted, the files at these paths may now belong to another agent.
+      const paths = this.isGone ? [] : [this.lockPath, startedPathIn(this.path)]
+      for (const path of paths) rmSync(path, { force: true })
     } catch {}
     await this.kernelLock?.close()
   }
@@ -263,13 +267,21 @@ function pidPathIn(directory: string): string {
   return join(directory, 'agent.pid')
 }
 
+function startedPathIn(directory: string): string {
+  return join(directory, 'agent.started')
+}
+
 /**
  * Returns the process id in `agent.pid`, if it belongs to another running process that is visible
  * to this one.
  */
 function runningOwnerOf(directory: string): number | undefined {
-  const text = readIfThere(pidPathIn(directory))?.toString() ?? ''
-  const [owner = Number.NaN, start] = text.split(/\s+/).map(Number)
+  const numbersIn = (path: string): (number | undefined)[] =>
+    (readIfThere(path)?.toString() ?? '').trim().split(/\s+/).map(Number)
+  // Releases up to 0.12 write the start time into `agent.pid`, and leave `agent.started` as it is.
+  const [owner = Number.NaN, startInPidFile] = numbersIn(pidPathIn(directory))
+  const [started, startTime] = numbersIn(startedPathIn(directory))
+  const start = startInPidFile ?? (started === owner ? startTime : undefined)
   return owner !== process.pid && isRunning(owner, start) ? owner : undefined
 }
 
