@@ -309,10 +309,13 @@ export class NativeStore extends BaseStore implements KvStore {
     }
     if (outcome === 'timeout') {
       const who = holders.length === 0 ? 'none' : holders.join(', ')
+      const peers = this.replica.peers.all.length
+      const present = `${peers} other ${peers === 1 ? 'member' : 'members'} with a store`
+      const cause = peers < acks ? ` This member sees ${present}, which is too few.` : ''
       throw new KvError(
         'ERR_KV_ACKS',
-        `"${key}" was written and is being replicated, but only ${holders.length} of ${acks} other members ` +
-          `confirmed within ${timeoutMs} ms: ${who}.`,
+        `"${key}" was written and is being replicated, but got ${holders.length} of the ${acks} requested ` +
+          `confirmations within ${timeoutMs} ms: ${who}.${cause}`,
         { key, version, acks, holders },
       )
     }

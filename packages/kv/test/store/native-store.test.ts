@@ -210,6 +210,7 @@ describe('native stores in a cluster', () => {
     expect([...holders].sort()).toEqual(['n1', 'n2'])
     const short = await failure(finish(store.put('k', bytes('w'), { acks: 3, timeoutMs: 300 })))
     expect(short.code).toBe('ERR_KV_ACKS')
+    expect(short.message).toContain('sees 2 other members with a store, which is too few')
     expect([...(short.data['holders'] as string[])].sort()).toEqual(['n1', 'n2'])
     expect(short.data['version']).toBe(store.get('k')?.version)
     const controller = new AbortController()
