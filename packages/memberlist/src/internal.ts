@@ -1,5 +1,6 @@
 // Clocks, addresses and other helpers that our own packages share. This entry point is not public.
 
+export { closest } from './arguments/advice.ts'
 export { Calls } from './arguments/calls.ts'
 export { withInherited } from './arguments/copy.ts'
 export { notAMember } from './arguments/member.ts'

@@ -1,7 +1,7 @@
 import { cleanEnvironment } from '@hearsay/input'
 import { Command, CommanderError, Option } from 'commander'
 import type { commonFlags } from '../configuration/common-flags.ts'
-import { readConfigurationFile } from '../configuration/file.ts'
+import { readConfigurationFile, soundsLikeJoin } from '../configuration/file.ts'
 import { type Flag, flagName, type Values } from '../configuration/flag.ts'
 import { type Given, resolveFlags, unknownVariableWarnings } from '../configuration/resolve.ts'
 import { type ExitCode, exitCodes } from '../failure.ts'
@@ -187,11 +187,15 @@ async function runCommand(
   const isAgent = specification.name === 'agent'
   const needsAll = path !== '' || (isAgent && hasUnknownVariables)
   const known = needsAll ? flagNames(await loadCommands()) : own
-  const file = path === '' ? undefined : { path, given: readConfigurationFile(path, known) }
+  const effective = [...(isAgent ? own : known).keys()]
+  const file = path === '' ? undefined : readConfigurationFile(path, known, effective)
   const given = resolveFlags(flags, { commandLine, environment, file })
+  // HEARSAY_SEED and HEARSAY_NODES are for other commands, but an agent's user means HEARSAY_JOIN.
+  const expected = [...known.keys()].filter((name) => !soundsLikeJoin(name))
   const notes = [
     ...given.notes,
-    ...(isAgent ? unknownVariableWarnings(environment, known.keys()) : []),
+    ...(file?.notes ?? []),
+    ...(isAgent ? unknownVariableWarnings(environment, expected) : []),
   ]
   const resolved = { ...given, notes }
   const { values } = resolved

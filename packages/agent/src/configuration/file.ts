@@ -1,4 +1,5 @@
 import { readJsonFile } from '@hearsay/input'
+import { closest } from '@hearsay/memberlist/internal'
 import { asUsage, usageFailure } from '../failure.ts'
 import { flagName } from './flag.ts'
 import type { Given } from './resolve.ts'
@@ -6,20 +7,42 @@ import type { Given } from './resolve.ts'
 /**
  * Reads the file of `--config`, a JSON object whose keys are flag names (`join-timeout` or
  * `joinTimeout`). An array counts as repeating the flag, and an object, as for `set` or `meta`,
- * becomes KEY=VALUE pairs. Unknown keys are rejected, but flags of other commands are allowed and
- * have no effect.
+ * becomes KEY=VALUE pairs. Unknown keys are rejected. Flags of other commands are allowed, because
+ * all commands may share one file.
+ * @param known maps the flag names of all commands to their keys
+ * @param effective the flag names to suggest. Any other key gets a warning in `notes`
  */
-export function readConfigurationFile(path: string, known: ReadonlyMap<string, string>): Given {
+export function readConfigurationFile(
+  path: string,
+  known: ReadonlyMap<string, string>,
+  effective: readonly string[],
+): { path: string; given: Given; notes: string[] } {
   const given: Record<string, string[]> = {}
+  const notes: string[] = []
   for (const [name, value] of Object.entries(parse(path))) {
     const key = known.get(flagName(name))
     if (key === undefined) {
-      const names = [...known.keys()].sort().join(', ')
-      throw usageFailure(`${path}: "${name}" is not a setting; expected one of ${names}.`)
+      const hint = suggestion(name, effective) ?? '`hearsay agent --help` lists the settings.'
+      throw usageFailure(`${path}: "${name}" is not a setting.`, hint)
+    }
+    if (key === 'config') notes.push(`${path}: "${name}" is ignored: a file cannot name another.`)
+    else if (!effective.includes(flagName(name))) {
+      const hint = soundsLikeJoin(name) ? ` ${suggestion(name, effective)}` : ''
+      notes.push(`${path}: "${name}" has no effect on the agent: it is for other commands.${hint}`)
     }
     given[key] = [...(given[key] ?? []), ...texts(path, name, value)]
   }
-  return given
+  return { path, given, notes }
+}
+
+/** Whether the name is what other products call the addresses to join. */
+export function soundsLikeJoin(name: string): boolean {
+  return /^(seed|node|peer)s$|^seed([-_]?(nodes|hosts))?$|^hosts$/i.test(name)
+}
+
+function suggestion(name: string, names: readonly string[]): string | undefined {
+  const meant = soundsLikeJoin(name) ? 'join' : closest(name.slice(0, 50), names)
+  return meant && `Did you mean "${meant}"?`
 }
 
 /**

@@ -1,5 +1,7 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { groups, loadCommands } from '../../src/cli/commands/all.ts'
 import { flagName } from '../../src/configuration/flag.ts'
 import { version } from '../../src/version.ts'
@@ -152,6 +154,36 @@ describe('hearsay agent --check', () => {
     }
     const { stderr } = await run(['agent', '--check'], fakeProcessIo({ environment }))
     expect(stderr).toBe('HEARSAY_NMAE is ignored: no setting has that name.\n')
+  })
+
+  test('warns about HEARSAY_SEED, which does not make it join', async () => {
+    const io = fakeProcessIo({ environment: { HEARSAY_SEED: '10.0.0.1' } })
+    expect((await run(['agent', '--check'], io)).stderr).toContain('HEARSAY_SEED is ignored')
+  })
+
+  const checkFile = (settings: object) => {
+    const path = join(temporaryDirectory(), 'hearsay.json')
+    writeFileSync(path, JSON.stringify(settings))
+    return run(['agent', '--check', '--config', path])
+  }
+
+  test.each([
+    ['jion', 'Did you mean "join"?'],
+    ['seeds', 'Did you mean "join"?'],
+    ['data_dir', 'Did you mean "data-dir"?'],
+    ['scenarios', '`hearsay agent --help` lists the settings.'],
+  ])('rejects the key %s in its file with the hint: %s', async (key, hint) => {
+    expect((await checkFile({ [key]: 'a' })).failure).toMatchObject({ exitCode: 2, hint })
+  })
+
+  test.each([
+    ['nodes', /"nodes" has no effect on the agent.* Did you mean "join"\?\n$/],
+    ['timeout', /"timeout" has no effect on the agent: it is for other commands\.\n$/],
+    ['config', /"config" is ignored/],
+    ['members', /^$/],
+  ])('accepts the key %s in its file, and prints %s', async (key, warning) => {
+    const ran = await checkFile({ [key]: '127.0.0.1' })
+    expect(ran).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(warning) })
   })
 
   test('prints a table on a terminal', async () => {

@@ -12,6 +12,7 @@ const known = new Map([
   ['members', 'join'],
   ['insecure', 'insecure'],
 ])
+const effective = [...known.keys()]
 
 describe('A configuration file', () => {
   let directory = ''
@@ -23,7 +24,7 @@ describe('A configuration file', () => {
   const read = (text: string) => {
     const path = join(directory, 'hearsay.json')
     writeFileSync(path, text)
-    return readConfigurationFile(path, known)
+    return readConfigurationFile(path, known, effective).given
   }
 
   test('accepts flag names in kebab case and in camel case', () => {
@@ -44,7 +45,7 @@ describe('A configuration file', () => {
   })
 
   test.each([
-    ['{"jion": "a"}', '"jion" is not a setting; expected one of insecure, join'],
+    ['{"jion": "a"}', '"jion" is not a setting.'],
     ['{"join": null}', '"join" is null; it must be a string'],
     ['{"set": {"gossipNodes": null}}', '"set.gossipNodes" is null'],
     ['{"join": ["a", null]}', '"join[1]" is null'],
@@ -58,7 +59,9 @@ describe('A configuration file', () => {
   })
 
   test('that does not exist is rejected', async () => {
-    const failure = await failureOf(() => readConfigurationFile(join(directory, 'no'), known))
+    const failure = await failureOf(() =>
+      readConfigurationFile(join(directory, 'no'), known, effective),
+    )
     expect(failure.message).toContain('there is no such file')
   })
 })
