@@ -153,6 +153,8 @@ function common(name) {
     platform: 'node',
     tsconfig: join(root, 'tsconfig.base.json'),
     transform: { target: 'node20.19' },
+    // On a busy machine, rolldown would blame the plugins for the time.
+    checks: { bundlerTimings: false },
     experimental: { attachDebugInfo: 'none' },
     // What is not installed with the package becomes part of it.
     external: isInstalledWith(name),

@@ -18,6 +18,8 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     cssMinify: true,
     license: { fileName: 'licenses.txt' },
+    // On a busy machine, rolldown would blame the plugins for the time.
+    rolldownOptions: { checks: { bundlerTimings: false } },
   },
   plugins: [compressed()],
 })
