@@ -1,4 +1,6 @@
+import nodeModule from 'node:module'
 import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { MessageChannel } from 'node:worker_threads'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -151,13 +153,31 @@ it.each([
   },
 )
 
-it('the error for a missing driver says how to install it, and how to bundle it', async () => {
+function hideDrivers() {
+  onTestFinished(() => void vi.restoreAllMocks())
+  const elsewhere = nodeModule.createRequire(join(tmpdir(), 'package.json'))
+  vi.spyOn(nodeModule, 'createRequire').mockReturnValue(elsewhere)
+}
+
+it('finds a driver that is installed only beside hearsay', async () => {
   onTestFinished(() => void vi.restoreAllMocks())
   vi.spyOn(process, 'cwd').mockReturnValue(tmpdir())
   vi.spyOn(process, 'argv', 'get').mockReturnValue([])
-  await expect(loadDriver(() => Promise.reject(new Error()))).rejects.toThrow(
-    'later: npm install pg',
+  expect(await loadDriver()).toHaveProperty('Client')
+})
+
+it('the error for a driver that fails to load gives the cause', async () => {
+  hideDrivers()
+  const bundled = new Error('Dynamic require of "events" is not supported')
+  await expect(loadDriver(() => Promise.reject(bundled))).rejects.toThrow(
+    `${bundled.message}. If the program is bundled, mark pg as external`,
   )
+})
+
+it('the error for a missing driver says how to install it, and how to bundle it', async () => {
+  hideDrivers()
+  const missing = new Error("Cannot find package 'pg' imported from /app/main.mjs")
+  await expect(loadDriver(() => Promise.reject(missing))).rejects.toThrow('later: npm install pg')
   for (const [scheme, driver] of [
     ['postgres', 'pg'],
     ['mysql', 'mysql2'],
