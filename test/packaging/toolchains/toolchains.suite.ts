@@ -62,6 +62,15 @@ describe('every entry point works', () => {
   })
 })
 
+it.for([
+  ['is in the bundle', [], 'mark classic-level as external'],
+  ['is external but missing', ['classic-level'], 'npm install classic-level'],
+] as const)('a bundled store says what to do if classic-level %s', async ([, external, advice]) => {
+  const output = join(project, 'built-store')
+  await inProject('bundle-store.js', output, ...external)
+  expect(await run([node, 'main.cjs'], { cwd: deploy(output) })).toContain(advice)
+})
+
 describe('a process', () => {
   it.for(['external', 'inlined'])('can be reloaded by Vite when hearsay is %s', async (how) => {
     expect(await inProject('reload.js', how)).toBe('runs 1\nruns 2\nruns 3\nlisteners 1')
