@@ -2,6 +2,7 @@ const isOldest = require('next/package.json').version.startsWith('14.')
 
 module.exports = {
   cacheHandler: require.resolve('hearsay/next'),
+  ...(process.env.STANDALONE === 'true' && { output: 'standalone' }),
   // The rest only makes the build faster.
   ...(isOldest
     ? { outputFileTracing: false }
