@@ -11,6 +11,7 @@ import { decodeMeta, type ReplicaMeta } from '../replica/meta.ts'
 import type { ReplicaPeer } from '../replica/peers.ts'
 import { Undelivered } from '../replica/repeats.ts'
 import { Replica } from '../replica/replica.ts'
+import { Restoration } from '../replica/restoration.ts'
 import type { Write } from '../replica/write.ts'
 import type { KvSettings } from '../settings.ts'
 import type { Storage, StorageBatch } from '../storage/storage.ts'
@@ -223,6 +224,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   }
 
   private async load(storage: Storage): Promise<void> {
+    const restoration = new Restoration(this.replica.state)
     let unreadable = 0
     const toMigrate: Write[][] = []
     for await (const part of storage.load()) {
@@ -235,8 +237,11 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
         else if (current === undefined) outdated.push(write)
         else writes.push(write)
       }
-      this.replica.restore(this.instant(), [...writes, ...outdated])
+      restoration.add([...writes, ...outdated], this.instant().wallMs)
       if (outdated.length > 0) toMigrate.push(outdated)
+    }
+    for (const _ of restoration.finish()) {
+      await new Promise<void>((resolve) => this.runtime.clock.defer(resolve))
     }
     if (unreadable === 0) return migrate(storage, this.replica.state.history, toMigrate)
     throw new KvError(

@@ -15,6 +15,7 @@ import type { ReplicaMeta } from './meta.ts'
 import { Peers, ReplicaPeer } from './peers.ts'
 import { Pushes } from './pushes.ts'
 import { ReplicaResponder } from './responder.ts'
+import { Restoration } from './restoration.ts'
 import { ReplicaState } from './state.ts'
 import { Statuses } from './statuses.ts'
 import type { Write } from './write.ts'
@@ -105,9 +106,11 @@ export class Replica {
     this.state.history.merge(meta.history)
   }
 
-  /** Adds stored writes. Call this before `start`, as often as needed. */
+  /** Adds stored writes without a pause. Call this before `start`, as often as needed. */
   restore(at: Instant, writes: Iterable<Write>): void {
-    for (const write of writes) this.state.restore(write, at.wallMs)
+    const restoration = new Restoration(this.state)
+    restoration.add(writes, at.wallMs)
+    Array.from(restoration.finish())
   }
 
   /** Starts the periodic work. `name` is the local member's name in the cluster. */

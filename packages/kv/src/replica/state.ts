@@ -235,10 +235,10 @@ export class ReplicaState {
     return 'taken'
   }
 
+  /** Accounts for a stored write. `Restoration` adds the write to `entries` later. */
   restore(write: Write, time: number): void {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
-    this.entries.add(write)
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
     // If this entry has expired, raise `discardedUntil` to its expiry time. The stored
