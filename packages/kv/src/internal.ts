@@ -22,7 +22,12 @@ export { checkFormat } from './storage/format.ts'
 export { openStorageWithProgress } from './storage/open-storage.ts'
 export { reserveDirectory } from './storage/reservation.ts'
 export type { WatchedFiles } from './storage/storage.ts'
-export { deleteAbsent, holdWarnings } from './stores/base-store.ts'
+export {
+  type BatchEntry,
+  type BatchResult,
+  deleteAbsent,
+  holdWarnings,
+} from './stores/base-store.ts'
 export { type CopyView, copyViewOf } from './stores/copy-view.ts'
 export { EmbeddedStore } from './stores/embedded-store.ts'
 export type { PackedEntry } from './stores/entries.ts'
@@ -32,6 +37,7 @@ export {
   hasCopiedPeers,
   listPacked,
   onSourceLost,
+  putAll,
 } from './stores/native-store.ts'
 export { searchMsOf } from './stores/readiness.ts'
 export { cursorOf } from './watching/watcher.ts'

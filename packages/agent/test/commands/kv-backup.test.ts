@@ -224,6 +224,21 @@ test('Import writes nothing if the keys belong to a replicated map that the appl
   expect([asked, failure.message]).toEqual([1, expect.stringContaining('Nothing was imported.')])
 })
 
+test('POST /v1/import writes the entries that pass the check for maps, whether that check waits or throws', async () => {
+  const { call, store } = await agentWith()
+  const [json, text] = [Buffer.from('1'), Buffer.from('text')]
+  const { lines } = partOf([
+    { key: `long/${'k'.repeat(512)}`, value: json },
+    ...['flags/a', 'unused/a'].flatMap((key) => [json, text].map((value) => ({ key, value }))),
+  ])
+  const body = `{"entries":[${lines.trimEnd().replaceAll('\n', ',')}]}`
+  const headers = { 'content-type': 'application/json' }
+  const answer = await (await call('POST', '/v1/import', { body, headers })).json()
+  expect(answer).toMatchObject({ keys: 3, bytes: 6, failure: { code: 'ERR_KV_KEY' } })
+  expect(Buffer.from(store.get('flags/a').value)).toEqual(json)
+  expect(Buffer.from(store.get('unused/a').value)).toEqual(text)
+})
+
 test.each([false, true])(
   'Import does not write a line that changed in the file after it was validated (the agent runs an older release: %s)',
   { tags: 'slow' },

@@ -31,6 +31,21 @@ export interface EntryPage {
   readonly next: string | undefined
 }
 
+export interface BatchEntry {
+  readonly key: string
+  readonly value: Uint8Array
+  readonly expiresAt: number | undefined
+}
+
+export interface BatchResult {
+  /** The number of entries that were written and stored. */
+  keys: number
+  /** The total size of their values. */
+  bytes: number
+  /** Why the other entries failed. An error of the disk is listed once for all entries. */
+  readonly errors: unknown[]
+}
+
 /**
  * Deletes a key that this member does not have, in case a write of that key is still in transit.
  * Each such delete leaves a tombstone, so many of them could fill the store. The native store
@@ -249,6 +264,39 @@ export abstract class BaseStore implements AsyncDisposable {
     }
   }
 
+  /**
+   * Calls `write` for each entry, and then waits for the disk once. The statistics count each entry
+   * as a write of its own.
+   * @param write changes the key in memory, or throws
+   */
+  protected async writeAll(
+    entries: Iterable<BatchEntry>,
+    write: (entry: BatchEntry) => void,
+  ): Promise<BatchResult> {
+    const result: BatchResult = { keys: 0, bytes: 0, errors: [] }
+    for (const entry of entries) {
+      try {
+        write(entry)
+        this.counts.writes++
+        this.counts.waitingWrites++
+        result.keys++
+        result.bytes += entry.value.length
+      } catch (error) {
+        this.countRefused(error)
+        result.errors.push(error)
+      }
+    }
+    try {
+      if (result.keys > 0) await this.saver.stored()
+      return result
+    } catch (error) {
+      this.countRefused(error, result.keys)
+      return { keys: 0, bytes: 0, errors: [...result.errors, error] }
+    } finally {
+      this.counts.waitingWrites -= result.keys
+    }
+  }
+
   private checkOpen(): void {
     if (!this.isClosed) return
     throw new KvError('ERR_KV_CLOSED', 'The store was closed. Open another one.')
@@ -258,9 +306,13 @@ export abstract class BaseStore implements AsyncDisposable {
     try {
       return await write()
     } catch (error) {
-      const code = error instanceof KvError ? error.code : 'unexpected'
-      this.writesRefused[code] = (this.writesRefused[code] ?? 0) + 1
+      this.countRefused(error)
       throw error
     }
+  }
+
+  private countRefused(error: unknown, writes = 1): void {
+    const code = error instanceof KvError ? error.code : 'unexpected'
+    this.writesRefused[code] = (this.writesRefused[code] ?? 0) + writes
   }
 }

@@ -5,6 +5,7 @@ import {
   checkCondition,
   checkKey,
   checkPrefix,
+  checkValue,
   checkWriteOptions,
   IN_SECONDS,
   isInSeconds,
@@ -34,7 +35,7 @@ import type {
 } from '../store.ts'
 import { Listeners } from '../watching/listeners.ts'
 import { attach } from './attachment.ts'
-import { BaseStore, type EntryPage } from './base-store.ts'
+import { BaseStore, type BatchEntry, type BatchResult, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
 import { UnreadableMembers } from './unreadable-members.ts'
@@ -104,6 +105,29 @@ export function listPacked(
     limit: Math.min(max, kvLimits.pageEntries),
   })
   return { entries: entries.flatMap(({ key }) => store.get(key) ?? []), next }
+}
+
+/**
+ * Like `store.put` for each entry, but cheaper, because the entries share one promise. Each entry is
+ * written before the next is taken from `entries`, which must not throw.
+ */
+export async function putAll(
+  store: KeyValueStore,
+  entries: Iterable<BatchEntry>,
+): Promise<BatchResult> {
+  if (store instanceof NativeStore) return await store.putAll(entries)
+  const result: BatchResult = { keys: 0, bytes: 0, errors: [] }
+  const writes = Array.from(entries, async ({ key, value, expiresAt }) => {
+    try {
+      await store.put(key, value, expiresAt === undefined ? {} : { expiresAt })
+      result.keys++
+      result.bytes += value.length
+    } catch (error) {
+      result.errors.push(error)
+    }
+  })
+  await Promise.all(writes)
+  return result
 }
 
 /**
@@ -183,6 +207,14 @@ export class NativeStore extends BaseStore implements KvStore {
     return this.pageOf({ prefix, after, max }, ({ key, packedValue: value = '', expiresAt }) =>
       expiresAt > 0 ? { key, value, expiresAt } : { key, value },
     )
+  }
+
+  putAll(entries: Iterable<BatchEntry>): Promise<BatchResult> {
+    return this.writeAll(entries, ({ key, value, expiresAt }) => {
+      checkValue(value)
+      const checked = this.checkWrite(key, { expiresAt })
+      this.replica.write(this.driver.instant(), key, value, checked)
+    })
   }
 
   async deleteAbsent(key: string, options: WriteOptions): Promise<boolean> {
@@ -282,12 +314,8 @@ export class NativeStore extends BaseStore implements KvStore {
     value: Uint8Array | undefined,
     options: WriteOptions,
   ): Promise<WriteResult> {
-    checkKey(key)
-    const checked = checkWriteOptions(options)
+    const checked = this.checkWrite(key, options)
     const { acks, isTraced, timeoutMs } = checked
-    if (isInSeconds(checked.expiresAt)) calls.warn(IN_SECONDS, this.listeners.mistakes)
-    this.checkWritable()
-    this.checkLoad(acks > 0 || isTraced)
     if (options.signal?.aborted === true) throw abortedError(key, undefined)
     const at = this.driver.instant()
     const current = this.replica.state.live(key, this.replica.clock.time(at))
@@ -320,6 +348,16 @@ export class NativeStore extends BaseStore implements KvStore {
       )
     }
     return { version, existed: current !== undefined, holders }
+  }
+
+  /** Throws unless the store can accept this write now. Returns the options with their defaults. */
+  private checkWrite(key: string, options: WriteOptions): ReturnType<typeof checkWriteOptions> {
+    checkKey(key)
+    const checked = checkWriteOptions(options)
+    if (isInSeconds(checked.expiresAt)) calls.warn(IN_SECONDS, this.listeners.mistakes)
+    this.checkWritable()
+    this.checkLoad(checked.acks > 0 || checked.isTraced)
+    return checked
   }
 
   private checkLoad(isAsked: boolean): void {

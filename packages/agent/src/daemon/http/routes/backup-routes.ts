@@ -1,4 +1,4 @@
-import { listPacked } from '@hearsay/kv/internal'
+import { type BatchEntry, type BatchResult, listPacked, putAll } from '@hearsay/kv/internal'
 import { entryLine, intactEntry } from '../../../contract/export-format.ts'
 import { incompleteHeader } from '../../../contract/incomplete-header.ts'
 import {
@@ -100,26 +100,58 @@ async function importKeys(agent: AgentServices, json: KvImportJson): Promise<KvI
   const entries = json.entries.map((line, index) => intactEntry(line) ?? refuseDamaged(index))
   const result: KvImportedJson = { keys: 0, bytes: 0, expired: 0 }
   const usedMaps = new Map<string, Promise<boolean>>()
-  const writes = entries.map(async ({ key, value, expiresAt: expiry }) => {
-    const expiresAt = expiry === undefined ? undefined : Date.parse(expiry)
-    if (expiresAt !== undefined && expiresAt <= Date.now()) {
-      result.expired++
-      return
+  const delayed: Promise<BatchResult>[] = []
+  // This is a generator so that the check of each entry sees the writes of the entries before it.
+  function* harmless(): Generator<BatchEntry> {
+    for (const { key, value, expiresAt: expiry } of entries) {
+      const entry = { key, value, expiresAt: expiry === undefined ? undefined : Date.parse(expiry) }
+      if (entry.expiresAt !== undefined && entry.expiresAt <= Date.now()) {
+        result.expired++
+        continue
+      }
+      const checking = checkEntry(agent, entry, usedMaps)
+      if (checking === undefined) yield entry
+      else delayed.push(putAfter(checking, agent, entry))
     }
-    try {
-      const checking = checkMapWrite(agent, key, value, usedMaps)
-      if (checking !== undefined) await checking.then(() => checkNotLeaving(agent))
-      await agent.store.put(key, value, expiresAt === undefined ? {} : { expiresAt })
-      result.keys++
-      result.bytes += value.length
-    } catch (error) {
+  }
+  const batch = await putAll(agent.store, harmless())
+  for (const { keys, bytes, errors } of [batch, ...(await Promise.all(delayed))]) {
+    result.keys += keys
+    result.bytes += bytes
+    for (const error of errors) {
       const { code, hint, message } = problemOf(error)
       if (code === 'ERR_INTERNAL') throw error
       result.failure ??= { code, detail: message, hint }
     }
-  })
-  await Promise.all(writes)
+  }
   return result
+}
+
+/** Like `checkMapWrite`, but an invalid key rejects the promise, and so fails only its own entry. */
+function checkEntry(
+  agent: AgentServices,
+  { key, value }: BatchEntry,
+  usedMaps: Map<string, Promise<boolean>>,
+): Promise<void> | undefined {
+  try {
+    return checkMapWrite(agent, key, value, usedMaps)
+  } catch (error) {
+    return Promise.reject(error)
+  }
+}
+
+async function putAfter(
+  checking: Promise<void>,
+  agent: AgentServices,
+  entry: BatchEntry,
+): Promise<BatchResult> {
+  try {
+    await checking
+    checkNotLeaving(agent)
+    return await putAll(agent.store, [entry])
+  } catch (error) {
+    return { keys: 0, bytes: 0, errors: [error] }
+  }
 }
 
 function refuseDamaged(index: number): never {
