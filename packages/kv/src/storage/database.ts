@@ -172,19 +172,30 @@ export function tableBytes(database: Database): Promise<number> {
 /**
  * Reads the stored keys and values in key order, and yields them in parts. With `space`, it reads
  * only the keys that begin with that byte.
+ *
+ * classic-level allocates memory outside the heap for every buffer that it returns, which is the
+ * largest cost of opening a store. So the keys are read as text, and encoded into Node's buffer pool.
  */
 export async function* scan(database: Database, space?: number): AsyncGenerator<StoredPair[]> {
   const range =
     space === undefined ? {} : { gte: Buffer.from([space]), lt: Buffer.from([space + 1]) }
-  const iterator = database.iterator({
+  const iterator = database.iterator<string | Buffer, Buffer>({
     ...range,
+    keyEncoding: 'utf8',
     highWaterMarkBytes: SCAN_BYTES,
     fillCache: false,
   })
   try {
-    for (;;) {
-      const pairs = await iterator.nextv(SCAN_RECORDS)
-      if (pairs.length === 0) return
+    for (let unread: { gte?: Buffer; gt?: Buffer } = range; ; ) {
+      const read = await iterator.nextv(SCAN_RECORDS)
+      if (read.length === 0) return
+      // Decoding has replaced any bytes that are not UTF-8, so such keys must be read again as bytes.
+      const isExact = read.every(([key]) => !key.includes('\ufffd'))
+      const keys = isExact ? [] : await database.keys({ ...unread, limit: read.length }).all()
+      const pairs = read.map(
+        ([key, value], at): StoredPair => [keys[at] ?? Buffer.from(key), value],
+      )
+      unread = { gt: pairs[pairs.length - 1][0] }
       yield pairs
     }
   } finally {

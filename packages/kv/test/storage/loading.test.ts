@@ -54,3 +54,27 @@ test('The checksum table returns the right checksum for each key while its bucke
   }
   expect(checksums.bytes).toBe(0)
 })
+
+test.each([0, 999, 1_000, 2_499])(
+  'A storage yields the exact bytes of a key that is not UTF-8, after %d other keys',
+  { tags: 'slow' },
+  async (place) => {
+    const keys = Array.from({ length: 2_500 }, (_, n) =>
+      Buffer.from(`${n}`.padStart(4, '0') + (n === place ? '\xff' : ''), 'latin1'),
+    )
+    const directory = temporaryDirectory()
+    const written = await openStorage(directory)
+    await written.write({ entries: keys.map((key) => ({ key, record: key })) })
+    await written.close()
+    await using storage = await openStorage(directory)
+    expect(storage.damage).toBeUndefined()
+    // The first load yields what the opening has read, and the second reads the database again.
+    for (let load = 0; load < 2; load++) {
+      const loaded = []
+      for await (const part of storage.load()) loaded.push(...part.map(({ key }) => hex(key)))
+      expect(loaded).toEqual(keys.map(hex))
+    }
+  },
+)
+
+const hex = (bytes) => Buffer.from(bytes).toString('hex')

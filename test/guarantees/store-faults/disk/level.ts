@@ -14,6 +14,12 @@ interface Operation {
   readonly value?: Buffer
 }
 
+interface ScanOptions {
+  readonly gte?: Buffer
+  readonly lt?: Buffer
+  readonly keyEncoding?: 'utf8'
+}
+
 interface WriteOptions {
   readonly sync?: boolean
 }
@@ -71,17 +77,18 @@ export class VirtualLevel {
     }
   }
 
-  iterator({ gte, lt }: { gte?: Buffer; lt?: Buffer } = {}): object {
+  iterator({ gte, lt, keyEncoding }: ScanOptions = {}): object {
     const { files, location, process } = this
     const [from, to] = [gte?.toString('latin1') ?? '', lt?.toString('latin1') ?? '\u0100']
     const pairs = merged(files).flatMap(([key, value]): Pair[] =>
       value !== undefined && key >= from && key < to ? [[Buffer.from(key, 'latin1'), value]] : [],
     )
-    const next = (): Pair[] => {
+    const next = (): [key: Buffer | string, value: Buffer][] => {
       if (pairs.length === 0 && files.some((file) => file.isUnreadable)) {
         throw corruption('not an sstable (bad magic number)')
       }
-      return pairs.splice(0, process.disk.partSize)
+      const part = pairs.splice(0, process.disk.partSize)
+      return keyEncoding === 'utf8' ? part.map(([key, value]) => [key.toString(), value]) : part
     }
     return {
       nextv: () => process.operate(`scan ${location}`, next),
