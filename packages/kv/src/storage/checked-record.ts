@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { crc32 } from 'node:zlib'
+import { crc32 } from './crc32.ts'
 
 /*
  * The layout of keys and values in LevelDB:
@@ -31,7 +31,7 @@ export function storedKey(space: number, key: Uint8Array): Buffer {
 export function storedValue(key: Uint8Array, record: Uint8Array): Buffer {
   const stored = Buffer.allocUnsafe(CHECKSUM_BYTES + record.length)
   stored.set(record, CHECKSUM_BYTES)
-  stored.writeUInt32LE(crc32(record, crc32(key)), 0)
+  stored.writeUInt32LE(computeChecksum(key, stored), 0)
   return stored
 }
 
@@ -44,7 +44,13 @@ export function checksumOf(stored: Buffer): number {
  * is wrong.
  */
 export function recordOf(key: Uint8Array, stored: Buffer): Buffer | undefined {
-  if (stored.length < CHECKSUM_BYTES) return undefined
-  const record = stored.subarray(CHECKSUM_BYTES)
-  return crc32(record, crc32(key)) === checksumOf(stored) ? record : undefined
+  return hasRightChecksum(key, stored) ? stored.subarray(CHECKSUM_BYTES) : undefined
+}
+
+export function hasRightChecksum(key: Uint8Array, stored: Buffer): boolean {
+  return stored.length >= CHECKSUM_BYTES && computeChecksum(key, stored) === checksumOf(stored)
+}
+
+function computeChecksum(key: Uint8Array, stored: Buffer): number {
+  return crc32(stored, CHECKSUM_BYTES, crc32(key, 0, 0))
 }

@@ -5,6 +5,8 @@ const BUCKETS = 16_384
 const HEAD_BYTES = 10
 /** The hash seed is random, so that a client cannot choose keys that all fall into one bucket. */
 const SEED = randomInt(2 ** 31)
+/** A low estimate of an item's size, so that reserving room for short keys wastes little. */
+const SMALL_ITEM_BYTES = 16
 const EMPTY = new Uint8Array(0)
 
 /**
@@ -19,20 +21,27 @@ export class Checksums {
   bytes = 0
   private readonly buckets = new Array<Uint8Array>(BUCKETS).fill(EMPTY)
   private readonly ends = new Uint32Array(BUCKETS)
+  private expectedBucketBytes = 0
+
+  /** Announces how many keys will be added, which saves enlarging every bucket several times. */
+  expect(count: number): void {
+    this.expectedBucketBytes = Math.floor((count * SMALL_ITEM_BYTES) / BUCKETS)
+  }
 
   /** Adds a key with the checksum and size of its record. The key must not be in the table yet. */
   add(key: Uint8Array, checksum: number, size: number): void {
     const index = bucketOf(key)
     const at = this.ends[index]
     const end = at + HEAD_BYTES + key.length
-    if (end > this.buckets[index].length) this.resize(index, end)
+    if (this.buckets[index] === EMPTY) this.resize(index, Math.max(end, this.expectedBucketBytes))
+    else if (end > this.buckets[index].length) this.resize(index, end)
     const bucket = this.buckets[index]
     bucket[at] = key.length
     bucket[at + 1] = key.length >> 8
     for (let byte = 0; byte < 4; byte++) bucket[at + 2 + byte] = checksum >>> (8 * byte)
     for (let byte = 0; byte < 4; byte++) bucket[at + 6 + byte] = size >>> (8 * byte)
     this.bytes += size
-    bucket.set(key, at + HEAD_BYTES)
+    for (let byte = 0; byte < key.length; byte++) bucket[at + HEAD_BYTES + byte] = key[byte]
     this.ends[index] = end
   }
 

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { KvError } from '../errors.ts'
 import type { CheckedEntries } from './checked-entries.ts'
-import { recordOf, spaces } from './checked-record.ts'
+import { CHECKSUM_BYTES, hasRightChecksum, recordOf, spaces } from './checked-record.ts'
 import { type Database, type StoredPair, scan, unusable } from './database.ts'
 import { reasonOf } from './disk.ts'
 import { decodeLine, Ledger } from './ledger.ts'
@@ -40,17 +40,20 @@ export async function inspect(
     // Read the stored totals (the ledger) first, because the count of records is needed to report
     // the progress.
     line = await readLine(database)
-    entries?.begin(typeof line === 'object' ? line.count : 0)
+    const expected = typeof line === 'object' ? line.count : 0
+    entries?.begin(expected)
+    ledger.expect(expected)
     for await (const pairs of scan(database)) {
       const intact: StoredPair[] = []
       for (const pair of pairs) {
         const { 0: key, 1: value } = pair
-        const record = recordOf(key, value)
-        if (record === undefined) broken++
+        if (!hasRightChecksum(key, value)) broken++
         else if (key[0] !== spaces.ledger) {
           ledger.setNew(key, value)
           if (key[0] === spaces.entry) intact.push(pair)
-          if (key[0] === spaces.meta) meta.set(key.toString('utf8', 1), Uint8Array.from(record))
+          if (key[0] === spaces.meta) {
+            meta.set(key.toString('utf8', 1), Uint8Array.from(value.subarray(CHECKSUM_BYTES)))
+          }
         }
       }
       if (intact.length > 0) entries?.add(intact)

@@ -67,6 +67,11 @@ export class Ledger {
     this.setNew(key, value)
   }
 
+  /** Prepares for this many calls of `setNew`. */
+  expect(count: number): void {
+    this.checksums.expect(count)
+  }
+
   /** Like `set`, but faster, for a key that the ledger is known not to contain. */
   setNew(key: Buffer, value: Buffer): void {
     const checksum = checksumOf(value)

@@ -6,19 +6,11 @@
 import { Buffer } from 'node:buffer'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { crcTables } from './crc32.ts'
 
 export const FOOTER_BYTES = 48
 export const MAGIC = Buffer.from('57fb808b247547db', 'hex')
-/**
- * Eight lookup tables for CRC-32C, so that one step processes eight bytes. Table n is for a byte
- * that is followed by n more bytes in the step.
- */
-const CRC32C = Int32Array.from({ length: 8 * 256 }, (_, index) => {
-  let crc = index & 255
-  for (let bit = 8 + 8 * (index >> 8); bit > 0; bit--)
-    crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0)
-  return crc
-})
+const CRC32C = crcTables(0x82f63b78, 8)
 
 /** The position of a block in its table. The block's checksum begins at `end`. */
 export type Block = readonly [start: number, end: number]
