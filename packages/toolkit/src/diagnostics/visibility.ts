@@ -36,13 +36,14 @@ export function reportVisibility(node: ClusterNode): void {
     })
     const knows = [...membership.members.map(({ name }) => name), ...lost.keys()]
     const health = node.isStarted ? node.health() : undefined
-    const { allowsPlaintext } = node
+    const { allowsPlaintext, keyIds } = node
     return {
       now: clock.wallNow(),
       uptimeMs: now - startedAt,
       sees,
       health,
       allowsPlaintext,
+      keyIds,
       ...(knows.length <= MAX_KNOWN && { knows }),
     }
   })

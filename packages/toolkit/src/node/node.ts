@@ -8,6 +8,7 @@ import {
 } from '@hearsay/memberlist/links'
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
+import { keyId } from '../common/key-id.ts'
 import { Condition, every, sleep, within } from '../common/timing.ts'
 import { defaultTimeouts, type Logger } from '../config/settings.ts'
 import type { Bye, OpenRequest, PlainMember } from '../runtime/member/messages.ts'
@@ -126,6 +127,8 @@ export class ClusterNode {
   malformed = 0
   /** True if the node has a key, but still sends or accepts unencrypted traffic. */
   allowsPlaintext = false
+  /** The ids of the gossip keys that the node started with. The first key encrypts. */
+  keyIds: readonly string[] | undefined
   /** True once the features have started. It stays false for an agent's node. */
   isStarted = false
   isClosed = false
@@ -303,6 +306,7 @@ export class ClusterNode {
     const { hosts, security, messages } = options
     const isEnforced = security.verifyIncoming && security.verifyOutgoing
     this.allowsPlaintext = Boolean(security.keyring?.size) && !isEnforced
+    this.keyIds = security.keyring?.keys.map(keyId)
     this.state.start(name)
     // By default, we bind the link port at an offset from the gossip port. Behind a port mapping,
     // the public and the local gossip port differ. Without `advertisePort`, peers dial the same

@@ -28,6 +28,12 @@ it.each(['gossipVerifyIncoming', 'gossipVerifyOutgoing'])(
   },
 )
 
+it('a process tells `hearsay keys` the ids of its gossip keys, in their order', async () => {
+  const { report } = await start({ key: [key, Buffer.alloc(16).toString('base64')] })
+  // The first 8 bytes of what `sha256sum` prints for each key.
+  expect(report.keyIds).toEqual(['72cd6e8422c407fb', '374708fff7719dd5'])
+})
+
 it.each([
   ['encrypted', { key }],
   ['without a key', { settings: { gossipVerifyIncoming: false } }],
