@@ -74,4 +74,5 @@ export async function connectCluster(
     throw error
   }
 }
+export { findApp } from './config/app.ts'
 export { plaintextWarning } from './config/plaintext.ts'

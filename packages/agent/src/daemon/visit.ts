@@ -15,6 +15,7 @@ import {
   clusterSettings,
   connectCluster,
   coordinatorFrom,
+  findApp,
   Inspector,
   isVisitor,
   sourcesOf,
@@ -79,6 +80,7 @@ export async function visit<Result>(
 ): Promise<Result> {
   const closes: (() => unknown)[] = []
   const enter = async (): Promise<Visitor> => {
+    checkAppName(environment)
     const settings = clusterSettings({ logger: false }, environment)
     const list = await openMember(settings)
     // The command reports problems in its own words, so the member must not print them too.
@@ -138,6 +140,18 @@ export async function visit<Result>(
   } finally {
     while (closes.length > 0) await closes.pop()?.()
   }
+}
+
+/**
+ * Throws if the application's name is unknown. `clusterSettings` would throw too, but its advice is
+ * meant for a programmer, and this cluster may have no program at all.
+ */
+function checkAppName(environment: ProcessIo['environment']): void {
+  if (environment['HEARSAY_LABEL']?.trim()) return
+  const { name, problem } = findApp(process.cwd())
+  if (problem !== undefined) throw new Error(problem)
+  if (name !== undefined) return
+  throw new Error('HEARSAY_LABEL is not set, and no package.json here or above names one.')
 }
 
 /**
@@ -241,8 +255,8 @@ function notFound(whyNoAgent: string, error: unknown): CommandFailure {
   return new CommandFailure(
     exitCodes.unreachable,
     'ERR_UNREACHABLE',
-    `${whyNoAgent} The application could not be joined. ${reasonOf(error)}`,
-    "Run this in the application's folder and with its variables, such as HEARSAY_KEY and HEARSAY_JOIN.\n" +
-      'If the program passes `app` to joinCluster, set HEARSAY_LABEL to that name. Or name an agent with --http.',
+    `${whyNoAgent} No application could be joined either. ${reasonOf(error)}`,
+    'If the cluster has agents, name a running one with --http, or start one with `hearsay agent`.\n' +
+      'To ask an application, run this in its folder and with its variables, such as HEARSAY_KEY and HEARSAY_JOIN. If the program sets the option `app`, set HEARSAY_LABEL to that name.',
   )
 }

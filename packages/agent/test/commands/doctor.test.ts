@@ -4,8 +4,10 @@ import { PassThrough } from 'node:stream'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
+import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { StartingApp } from '../../src/daemon/http/starting-app.ts'
+import { visit } from '../../src/daemon/visit.ts'
 import type { FakeCluster } from '../fakes/fake-cluster.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
@@ -223,4 +225,16 @@ describe('hearsay top', () => {
     expect(exitCode).toBe(3)
     expect(stdout.trim().split('\n')).toHaveLength(1)
   })
+})
+
+test('With no agent and no application, the advice is to start an agent, not to change a program', async () => {
+  const cwd = vi.spyOn(process, 'cwd').mockReturnValue(temporaryDirectory())
+  onTestFinished(() => cwd.mockRestore())
+  const options = { timeoutMs: 1_000, whyNoAgent: 'No agent answers.' }
+  const { exitCode, hint, message } = await visit(fakeProcessIo(), options, async () => {}).catch(
+    (error) => error,
+  )
+  expect(exitCode).toBe(3)
+  expect(hint).toContain('start one with `hearsay agent`')
+  expect(`${message} ${hint}`).not.toContain('joinCluster')
 })
