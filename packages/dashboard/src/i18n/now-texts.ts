@@ -12,7 +12,7 @@ export const nowTexts = {
     '其中 {count} 个无法报告自己看到的情况。',
   ],
   calmAlone: ['{name} is running alone.', '{name} 独自运行。'],
-  calmSince: ['No member has been suspected for {span}.', '过去 {span}内，所有成员都应答正常。'],
+  calmSince: ['No member has been suspected for {span}.', '过去 {span}内，没有新的疑似故障。'],
   calmDoubt: ['{name} was suspected most recently, at {time}.', '{name} 曾在 {time} 疑似故障。'],
   doubtTitle: ['{name} may have failed.', '{name} 疑似故障。'],
   doubtLeft: ['Unless it answers, it will be marked as failed:', '若仍无应答，将判定为故障：'],
