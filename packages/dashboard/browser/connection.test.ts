@@ -160,6 +160,16 @@ describe('the Actions view', () => {
     await expect.poll(() => page.locator('.key-list li').count()).toBe(1)
   })
 
+  it('saves binary metadata as bytes, not as the digits that show it', async () => {
+    const agent = cluster.add(await Agent.start('binary'))
+    await agent.call('self/meta', { method: 'PUT', body: Uint8Array.of(0xff, 1) })
+    const page = await pages.open(`${agent.url}/#/actions`)
+    await page.getByRole('button', { name: /^Set the metadata/ }).click()
+    await page.getByRole('dialog').getByLabel('Metadata').fill('0xff02')
+    await page.getByRole('dialog').getByRole('button', { name: 'Set the metadata' }).click()
+    await expect.poll(async () => (await agent.call('members')).text()).toContain('"base64":"/wI="')
+  })
+
   it("leaves the cluster only after the user has typed the member's name to confirm", async () => {
     const agent = cluster.add(await Agent.start('leaver', '--join', first().gossip))
     const page = await pages.open(`${agent.url}/#/actions`)

@@ -65,10 +65,52 @@ describe('the Keys view', () => {
     await put(here, 'shared', 'theirs')
     await page.getByText('The value has changed since').waitFor()
     await page.getByRole('button', { name: 'Save' }).click()
-    await expect.poll(() => page.locator('.details').innerText()).toContain('ERR_KV_CONDITION')
+    await expect.poll(() => page.locator('.details').innerText()).toContain('Nothing was saved')
     expect(await read(here, 'shared')).toBe('theirs')
     await page.getByRole('button', { name: 'Overwrite' }).click()
     await expect.poll(() => read(here, 'shared')).toBe('mine')
+  })
+
+  it('keeps every line ending when two places of a value are edited', async () => {
+    await put(here, 'mixed', 'a\r\nb\nc\rd\r\ne')
+    const page = await pages.open(`${here.url}/#/keys/mixed`)
+    const value = page.getByLabel('Value', { exact: true })
+    await value.press('Control+End')
+    await page.keyboard.type('\nf')
+    await value.press('Control+Home')
+    await page.keyboard.type('12')
+    await page.getByRole('button', { name: 'Save' }).click()
+    await expect.poll(() => read(here, 'mixed')).toBe('12a\r\nb\nc\rd\r\ne\r\nf')
+  })
+
+  it('does not offer to edit a value with a byte order mark, which a text field would hide', async () => {
+    await put(here, 'marked', '\ufeffa')
+    const page = await pages.open(`${here.url}/#/keys/marked`)
+    await expect.poll(() => page.locator('.bytes').innerText()).toContain('ef bb bf 61')
+  })
+
+  it.each([
+    [
+      'en',
+      'New key',
+      'taken already exists. Choose another name, or tick “Overwrite the key if it exists”.',
+    ],
+    ['zh', '新建键', 'taken 已存在。请换一个名称，或勾选“若已存在则覆盖”。'],
+  ])('points to the box for overwriting if a new key exists (%s)', async (locale, name, text) => {
+    await put(here, 'taken', 'x')
+    const page = await pages.open(`${here.url}/#/keys`, { locale })
+    await page.getByRole('button', { name }).click()
+    await page.locator('dialog [name=key]').fill('taken')
+    await page.keyboard.press('Enter')
+    expect(await page.locator('dialog [role=alert]').innerText()).toBe(text)
+  })
+
+  it("explains the agent's refusal in Chinese on the Chinese page", async () => {
+    const page = await pages.open(`${here.url}/#/keys`, { locale: 'zh' })
+    await page.getByRole('button', { name: '新建键' }).click()
+    await page.locator('dialog [name=key]').fill('k'.repeat(513))
+    await page.keyboard.press('Enter')
+    expect(await page.locator('dialog [role=alert]').innerText()).toMatch(/^键名无效/)
   })
 
   it('deletes a key after a confirmation', async () => {

@@ -24,6 +24,16 @@ export class ApiProblem extends Error {
   }
 }
 
+/** A mistake that the page explains in its own words, without an error code. */
+export class Mistake extends Error {
+  override readonly name = 'Mistake'
+}
+
+/** Whether a write was refused because the key exists, or has another version. */
+export function isConflict(error: unknown): boolean {
+  return error instanceof ApiProblem && error.status === 412
+}
+
 /** Reads the error from a failed response, which may come from a proxy instead of the agent. */
 export async function problemOfResponse(response: Response): Promise<ApiProblem> {
   const { status, statusText } = response

@@ -37,6 +37,14 @@ export const keysTexts = {
   ],
   keyWritten: ['{key} was saved.', '{key} 已写入。'],
   keyReplace: ['Overwrite the key if it exists', '若已存在则覆盖'],
+  keyExists: [
+    '{key} already exists. Choose another name, or tick “{box}”.',
+    '{key} 已存在。请换一个名称，或勾选“{box}”。',
+  ],
+  keyConflict: [
+    'Nothing was saved, because the key has changed meanwhile. Overwrite it, or discard your edit.',
+    '这个键已被别处修改，因此没有保存。你可以覆盖它，或放弃修改。',
+  ],
   keyChangedMeanwhile: [
     'The value has changed since you opened it. Saving will not overwrite it unless you confirm.',
     '这个值刚被别处修改过。未经你确认，保存时不会覆盖它。',

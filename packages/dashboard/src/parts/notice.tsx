@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
-import { type ApiProblem, problemOfError } from '../api/problem.ts'
-import { t } from '../i18n/index.ts'
+import { type ApiProblem, Mistake, problemOfError } from '../api/problem.ts'
+import { problemWords } from '../i18n/problem-words.ts'
 import { Sign, type SignName } from './icons.tsx'
 
 /** Explains why there is nothing to show. */
@@ -47,33 +47,32 @@ export function Banner({ kind, sign, children }: BannerProps) {
   )
 }
 
-/** Shows a failed call's error message, its hint and its code. */
+/** Shows an error. For a failed call, that includes its hint and its code. */
 export function Problem({ error }: { readonly error: unknown }) {
-  const problem = problemOfError(error)
   return (
     <div class="banner banner-error" role="alert">
       <Sign name="warning" />
       <div class="banner-text">
-        <p>{detailOf(problem)}</p>
-        {problem.hint !== undefined && <p class="hint">{problem.hint}</p>}
-        <p class="code">
-          {problem.code}
-          {problem.status > 0 && ` · HTTP ${problem.status}`}
-        </p>
+        {error instanceof Mistake ? (
+          <p>{error.message}</p>
+        ) : (
+          <FailedCall problem={problemOfError(error)} />
+        )}
       </div>
     </div>
   )
 }
 
-function detailOf(problem: ApiProblem): string {
-  switch (problem.code) {
-    case 'UNREACHABLE':
-      return t('problemUnreachable')
-    case 'TIMEOUT':
-      return t('problemTimeout')
-    case 'UNREADABLE':
-      return t('problemUnreadable')
-    default:
-      return problem.message
-  }
+export function FailedCall({ problem }: { readonly problem: ApiProblem }) {
+  const { text, hint } = problemWords(problem)
+  return (
+    <>
+      <p>{text}</p>
+      {hint !== undefined && <p class="hint">{hint}</p>}
+      <p class="code">
+        {problem.code}
+        {problem.status > 0 && ` · HTTP ${problem.status}`}
+      </p>
+    </>
+  )
 }

@@ -1,6 +1,7 @@
 import { jsonBody } from '../../api/client.ts'
+import { Mistake } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
-import { shownBytes } from '../../logic/bytes.ts'
+import { bytesOfHex, shownBytes } from '../../logic/bytes.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
 import { readAll } from '../../state/connection.ts'
@@ -84,7 +85,12 @@ export function LeaveDialog() {
 export function MetadataDialog() {
   const member = localMember.value
   const change = async (form: FormData): Promise<string> => {
-    const body = new TextEncoder().encode(formText(form, 'meta'))
+    const text = formText(form, 'meta')
+    // Binary metadata is shown in hexadecimal, and must not be saved as those digits.
+    const isHex = member !== undefined && 'base64' in member.meta && text.startsWith('0x')
+    const bytes = isHex ? bytesOfHex(text) : new TextEncoder().encode(text)
+    if (bytes === undefined) throw new Mistake(t('valueNoHex'))
+    const body = Uint8Array.from(bytes)
     await client.json('v1/self/meta', { method: 'PUT', body, timeoutMs })
     await readAll()
     return t('metadataDone')

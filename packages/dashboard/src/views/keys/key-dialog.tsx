@@ -1,4 +1,4 @@
-import { ApiProblem } from '../../api/problem.ts'
+import { isConflict, Mistake } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
 import { bytesOfHex } from '../../logic/bytes.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
@@ -16,7 +16,9 @@ export function KeyDialog({ onClose }: { readonly onClose: () => void }) {
     const acks = Number(formText(form, 'acks') || '0')
     const ifVersion = form.get('replace') === null ? null : undefined
     const ttl = formText(form, 'ttl').trim()
-    await writeKey(key, bytesOf(form), { ifVersion, ttl, acks })
+    await writeKey(key, bytesOf(form), { ifVersion, ttl, acks }).catch((error: unknown) => {
+      throw isConflict(error) ? new Mistake(t('keyExists', { key, box: t('keyReplace') })) : error
+    })
     look(key)
     return t('keyWritten', { key })
   }
@@ -59,5 +61,5 @@ function bytesOf(form: FormData): Uint8Array<ArrayBuffer> {
   if (form.get('hex') === null) return Uint8Array.from(new TextEncoder().encode(value))
   const bytes = bytesOfHex(value)
   if (bytes !== undefined) return Uint8Array.from(bytes)
-  throw new ApiProblem(400, 'HEX', t('valueNoHex'))
+  throw new Mistake(t('valueNoHex'))
 }

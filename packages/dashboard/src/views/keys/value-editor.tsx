@@ -1,8 +1,9 @@
 import { useSignal } from '@preact/signals'
 import type { KeyValue } from '../../api/kv.ts'
-import { ApiProblem } from '../../api/problem.ts'
+import { isConflict, Mistake } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
 import { hexDump, textOf } from '../../logic/bytes.ts'
+import { applyEdit, beginEdit, type EditedText, savedText } from '../../logic/edited-text.ts'
 import { formatBytes } from '../../logic/format.ts'
 import { Field } from '../../parts/field.tsx'
 import { Problem } from '../../parts/notice.tsx'
@@ -34,7 +35,9 @@ export function ValueEditor({ name, value, isGone, onSave }: ValueEditorProps) {
 function TextEditor(props: ValueEditorProps & { readonly text: string }) {
   const { name, value, text, isGone, onSave } = props
   /** The edited text, and the version that it started from. */
-  const draft = useSignal<{ readonly text: string; readonly over: string } | undefined>(undefined)
+  const draft = useSignal<{ readonly text: EditedText; readonly over: string } | undefined>(
+    undefined,
+  )
   const problem = useSignal<unknown>(undefined)
   const isBusy = useSignal(false)
   const write = async (isForced: boolean): Promise<void> => {
@@ -44,7 +47,10 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
     isBusy.value = true
     problem.value = undefined
     try {
-      await writeKey(name, new TextEncoder().encode(draft.value.text), { ifVersion, expires })
+      await writeKey(name, new TextEncoder().encode(savedText(draft.value.text)), {
+        ifVersion,
+        expires,
+      })
       draft.value = undefined
       say(t('keyWritten', { key: name }))
     } catch (error) {
@@ -54,7 +60,8 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
       onSave()
     }
   }
-  const isConflict = problem.value instanceof ApiProblem && problem.value.status === 412
+  const edited = draft.value?.text ?? beginEdit(text)
+  const hasConflict = isConflict(problem.value)
   const isOutdated = draft.value !== undefined && draft.value.over !== value.version
   const hint = isGone ? 'keyCreatedAgain' : isOutdated ? 'keyChangedMeanwhile' : undefined
   return (
@@ -71,15 +78,20 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
             {...ids}
             rows={8}
             spellcheck={false}
-            value={draft.value?.text ?? text}
-            onInput={(event) => {
+            value={edited.shown}
+            onInput={({ currentTarget: area }) => {
               const over = draft.value?.over ?? value.version
-              draft.value = { text: event.currentTarget.value, over }
+              draft.value = {
+                text: applyEdit(draft.value?.text ?? edited, area.value, area.selectionEnd),
+                over,
+              }
             }}
           />
         )}
       </Field>
-      {problem.value !== undefined && <Problem error={problem.value} />}
+      {problem.value !== undefined && (
+        <Problem error={hasConflict ? new Mistake(t('keyConflict')) : problem.value} />
+      )}
       <div class="row-buttons">
         <button
           type="submit"
@@ -89,7 +101,7 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
         >
           {t('save')}
         </button>
-        {isConflict && (
+        {hasConflict && (
           <button type="button" class="danger" onClick={() => void write(true)}>
             {t('keyOverwrite')}
           </button>

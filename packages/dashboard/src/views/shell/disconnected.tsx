@@ -1,7 +1,7 @@
 import { t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
 import { formatTime } from '../../logic/format.ts'
-import { Banner } from '../../parts/notice.tsx'
+import { Banner, FailedCall } from '../../parts/notice.tsx'
 import { nowSeconds } from '../../state/clock.ts'
 import { connect, hasData, heardAt, stream } from '../../state/connection.ts'
 
@@ -11,8 +11,7 @@ export function Disconnected() {
   if (state.phase === 'refused') {
     return (
       <Banner kind="error" sign="warning">
-        <p>{state.problem.message}</p>
-        {state.problem.hint !== undefined && <p class="hint">{state.problem.hint}</p>}
+        <FailedCall problem={state.problem} />
       </Banner>
     )
   }
