@@ -152,6 +152,15 @@ const keySchema = z.strictObject({
 export const keysSchema = object('Keys', {
   keys: z.array(keySchema),
   warning: text.optional().describe('Set if the change may have cut this agent off'),
+  members: z
+    .array(
+      z.strictObject({
+        name: text,
+        ids: z.array(text).describe('The ids of its keys, beginning with the primary one'),
+      }),
+    )
+    .optional()
+    .describe('The other members that have reported their keys, with `?members` only'),
 })
 export type KeysJson = z.infer<typeof keysSchema>
 
@@ -225,7 +234,10 @@ export const stateQuery = z.strictObject({
     })
     .describe('Only members in these states, separated by commas'),
 })
-export const revealQuery = z.strictObject({ reveal: presence })
+export const keysQuery = z.strictObject({
+  reveal: presence,
+  members: presence.describe('Also ask the other members for the ids of their keys'),
+})
 export const reliableQuery = z.strictObject({ reliable: presence })
 export const broadcastQuery = z.strictObject({
   name: text

@@ -60,7 +60,7 @@ export class Keyboard {
  * Whether another process group is in the foreground of our terminal, as after `&`, `bg` or
  * `timeout`. Node has no API for that, so we ask `ps`. Returns false if `ps` is missing or fails.
  */
-function isBackgroundJob(): boolean {
+export function isBackgroundJob(): boolean {
   if (process.platform === 'win32') return false
   const columns = ['-o', 'pgid=', '-o', 'tpgid=']
   const ps = spawnSync('ps', [...columns, '-p', String(process.pid)], { encoding: 'utf8' })

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { keyId, readKey } from '../../src/configuration/key.ts'
 import { run } from '../commands/run.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
@@ -33,7 +33,7 @@ async function agent(...flags) {
   const put = (key) => fetch(`http://${http}/v1/kv/${key}`, { method: 'PUT', body: '42' })
   const reaches = (state) =>
     eventually(async () => expect(await get('/readyz')).toMatchObject(state))
-  return { command, get, gossip, put, reaches, stop }
+  return { command, get, gossip, http, put, reaches, stop }
 }
 
 test('An agent with the wrong gossip key does not become ready until it gets the right key, even if a client has written to it', async () => {
@@ -79,6 +79,95 @@ test('When `keys use` is given a gossip key that was never added, the agent logs
   const { values } = await get('/v1/config')
   expect(values.find(({ name }) => name === 'key').value).toEqual([NEW, OLD].map(shown))
   expect(await stop()).toContain(wayBack)
+})
+
+describe('In a rotation on two agents,', () => {
+  const [oldId, newId] = [OLD, NEW].map((key) => keyId(readKey(key)))
+
+  async function pair(keysOfA, keysOfB) {
+    const flags = (keys) => keys.flatMap((key) => ['--key', key])
+    const a = await agent('--name', 'a', ...flags(keysOfA))
+    const b = await agent('--name', 'b', '--join', a.gossip, ...flags(keysOfB))
+    await eventually(async () => expect((await a.get('/v1/keys?members')).members).toHaveLength(1))
+    return [a, b]
+  }
+
+  /** Runs `keys use` with the new key at a terminal, where somebody types the answer. */
+  async function useAtTerminal({ get, http }, typed, { flags = [], change = () => {} } = {}) {
+    const io = fakeProcessIo({ stdin: typed, terminal: { columns: 100, rows: 30 } })
+    io.stdin.isTTY = true
+    io.stderr.isTTY = true
+    change(io)
+    const { exitCode, stderr } = await run(['keys', 'use', newId, '--http', http, ...flags], io)
+    const isChanged = (await get('/v1/keys')).keys[0].id === newId
+    return { exitCode, isAsked: stderr.includes('[y/N]'), isChanged }
+  }
+
+  test('the right order of steps prints no warning', async () => {
+    const both = await pair([OLD], [OLD])
+    for (const step of [
+      ['add', NEW],
+      ['use', NEW],
+      ['remove', oldId],
+    ]) {
+      for (const { command } of both) {
+        expect(await command('keys', ...step)).toMatchObject({ exitCode: 0, stderr: '' })
+      }
+    }
+  })
+
+  test.each([
+    ['use', NEW, [OLD, NEW], [OLD], `b, which lacks the key ${newId}.`, [newId, oldId]],
+    [
+      'remove',
+      OLD,
+      [NEW, OLD],
+      [OLD, NEW],
+      `b, which still encrypts with the key ${oldId}.`,
+      [newId],
+    ],
+  ])(
+    'a script that runs `keys %s` too early is warned, and goes on',
+    async (verb, key, ofA, ofB, warning, ids) => {
+      const [a] = await pair(ofA, ofB)
+      const { exitCode, stderr, stdout } = await a.command('keys', verb, key)
+      expect(exitCode).toBe(0)
+      expect(stderr).toContain(warning)
+      expect(stderr).not.toContain(key)
+      expect(JSON.parse(stdout)).toEqual({
+        keys: ids.map((id, index) => ({ id, bytes: 32, primary: index === 0 })),
+      })
+    },
+  )
+
+  test.each([
+    ['remove', oldId],
+    ['use', newId],
+  ])('`keys %s` does not warn of a change that the agent refuses', async (verb, id) => {
+    const [a] = await pair([OLD], [OLD])
+    expect(await a.command('keys', verb, id)).toMatchObject({ exitCode: 1, stderr: '' })
+  })
+
+  test.each([
+    ['y\n', { exitCode: 0, isAsked: true, isChanged: true }],
+    ['\n', { exitCode: 1, isAsked: true, isChanged: false }],
+    ['', { exitCode: 1, isAsked: true, isChanged: false }],
+  ])('the answer %j at a terminal gives %j', async (typed, expected) => {
+    const [a] = await pair([OLD, NEW], [OLD])
+    expect(await useAtTerminal(a, typed)).toEqual(expected)
+  })
+
+  test.each([
+    ['asks for JSON', { flags: ['-o', 'json'] }],
+    ['captures stdout', { flags: ['-o', 'table'], change: (io) => (io.stdout.isTTY = false) }],
+    ['redirects stderr', { change: (io) => (io.stderr.isTTY = false) }],
+    ['redirects stdin', { change: (io) => (io.stdin.isTTY = false) }],
+    ['runs in CI', { change: (io) => (io.environment.CI = 'true') }],
+  ])('a script at a terminal is not asked if it %s', async (_, options) => {
+    const [a] = await pair([OLD, NEW], [OLD])
+    const expected = { exitCode: 0, isAsked: false, isChanged: true }
+    expect(await useAtTerminal(a, 'n\n', options)).toEqual(expected)
+  })
 })
 
 test.each([

@@ -57,6 +57,16 @@ const report = (more: Partial<Report> = {}): Report => ({
   ...more,
 })
 
+test('The keys of the members are those that they report, and a suspect is not waited for', async () => {
+  const ids = ['46b8d8fae57da201']
+  const members = [agentAt('new'), agentAt('old'), agentAt('silent'), agentAt('suspect')]
+  const answers = { new: report({ keyIds: ids }), old: report() }
+  const { asked, diagnosis } = diagnosisOf(members, answers)
+  members[3].state = 'suspect'
+  expect(await diagnosis.keysOfMembers()).toEqual([{ name: 'new', ids }])
+  expect(asked).not.toContain('suspect hearsay:sees')
+})
+
 describe('The cluster view that the diagnosis collects', () => {
   test("combines the members' reports, and leaves out a member that does not answer", async () => {
     const sees = [{ name: 'c', state: 'suspect' as const, sinceMs: 1_500, by: ['b'] }]

@@ -222,6 +222,12 @@ describe('a member that is listed in members.json but has not been seen since th
     expect(await found()).toEqual(expected)
   })
 
+  test('is not reported if this agent has another label, which explains the absence', async () => {
+    const { list, found } = start({ saved: [cat] })
+    list.tell({ type: 'warning', code: 'label-mismatch', text: 'x', host: cat.host, port: 1 })
+    expect(await found()).toEqual(['✗ label self'])
+  })
+
   test('is removed from the diagnosis and from members.json by `hearsay forget`', async () => {
     const { call, data, found } = start({ saved: [bob, cat] })
     expect((await call('DELETE', '/v1/members/cat')).status).toBe(200)

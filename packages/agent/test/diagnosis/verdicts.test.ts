@@ -342,6 +342,48 @@ describe('When a process sends packets with a different gossip key, the diagnosi
     },
   )
 
+  test.each([
+    ['lacks-key', 'missing-key', 'c lacks the gossip key with which a encrypts.'],
+    ['other-key', 'key', 'c has another gossip key.'],
+    ['other-label', 'label', 'c has another gossip label.'],
+  ])('reports no hang if the probe of its port finds %s', (result, subject, text) => {
+    const given = { failed: { a: { c: minute } }, silent: ['c'], reach: { c: result } }
+    expect(verdicts(given)).toMatchObject([{ code: 'wrong-key', subject, members: ['c'], text }])
+  })
+
+  test('counts this agent once if it has both received its packets and probed its port', () => {
+    const says = { a: { strangers: [mismatch] } }
+    const given = { failed: { a: {}, b: {} }, silent: ['c'], reach: { c: 'other-key' }, says }
+    expect(verdicts(given)).toMatchObject([{ members: ['c'], agree: 1 }])
+  })
+
+  const infos = { c: { http: '127.0.0.1:4001', launch: { by: 'container', name: 'it', pid: 1 } } }
+  const commands = (given) => verdicts(given)[0].steps.map(({ command }) => command)
+
+  test('suggests that it encrypts with the key of the member that cannot read it', () => {
+    const says = { a: { keyIds: ['a1'] }, b: { keyIds: ['b1', 'b2'], strangers: [mismatch] } }
+    expect(commands({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })).toContain(
+      'docker exec it hearsay keys use b1 --http 127.0.0.1:4001',
+    )
+  })
+
+  test.each([
+    [['ours', 'theirs'], 'hearsay keys use theirs'],
+    [['ours', 'one', 'another'], 'hearsay keys list'],
+  ])('suggests adding the missing key there, or with the keys %j `%s`', (keyIds, command) => {
+    const given = { failed: { a: {} }, silent: ['c'], reach: { c: 'lacks-key' }, infos }
+    expect(commands({ ...given, says: { a: { keyIds } } })).toEqual([
+      'docker exec -i it hearsay keys add - --http 127.0.0.1:4001 < KEY_FILE',
+      command,
+    ])
+  })
+
+  test('tells a lone agent with another label to restart itself', () => {
+    const says = { a: { strangers: [{ ...mismatch, kind: 'label' }] } }
+    const [{ steps }] = verdicts({ failed: { a: {} }, says })
+    expect(steps[0].text).toMatch(/^Restart this agent with the label/)
+  })
+
   test('identifies the process by its host address if it is not a member', () => {
     const says = { a: { strangers: [{ ...mismatch, host: '10.9.9.9' }] } }
     expect(verdicts({ failed: { a: {}, b: {} }, says })).toMatchObject([

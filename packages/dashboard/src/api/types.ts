@@ -54,6 +54,7 @@ export interface History {
   readonly columns: { readonly time: readonly number[] } & Readonly<Record<string, Column>>
 }
 
+export type KeysAnswer = KeysJson
 export type GossipKey = KeysJson['keys'][number]
 
 /**

@@ -88,5 +88,14 @@ export const actionsTexts = {
     '此成员将无法解密用密钥 {id} 加密的内容。',
   ],
   keyRemoveConfirm: ['No member encrypts with this key.', '没有成员再用这个密钥加密。'],
+  keyUseCutsOff: [
+    'This cuts the agent off from the members that lack this key: {names}. In a rotation, first add it to all members.',
+    '这些成员没有此密钥，启用后会与当前节点断开：{names}。轮换密钥时，请先把它添加到所有成员。',
+  ],
+  keyRemoveCutsOff: [
+    'This cuts the agent off from the members that still encrypt with this key: {names}. In a rotation, first use the new key on all members.',
+    '这些成员仍在用此密钥加密，移除后会与当前节点断开：{names}。轮换密钥时，请先在所有成员上启用新密钥。',
+  ],
+  keyCutOffConfirm: ['Cut them off anyway.', '仍要继续，断开这些成员。'],
   keyRemoved: ['Key {id} was removed.', '密钥 {id} 已移除。'],
 } as const satisfies Texts

@@ -33,6 +33,15 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   'name-conflict': ['有两个进程使用同一个名称（{names}）。', '成员名称必须唯一。'],
   'wrong-key': ['有成员使用了不同的 gossip 密钥或标签（{names}）。', '双方无法解析对方的数据包。'],
+  'wrong-key key': ['{names} 使用了不同的 gossip 密钥。', '它的数据包无法解密。原文：{details}'],
+  'wrong-key label': [
+    '{names} 使用了不同的集群标签。',
+    '标签不同的成员互不接受对方的数据包。原文：{details}',
+  ],
+  'wrong-key missing-key': [
+    '{names} 缺少当前节点用于加密的 gossip 密钥。',
+    '进程仍在运行，但无法解密当前节点的消息。多半是轮换密钥时漏了一步。原文：{details}',
+  ],
   'degraded unencrypted': [
     '{names} 允许明文流量。',
     'gossipVerifyIncoming 或 gossipVerifyOutgoing 已关闭，密钥还不能保护集群的数据。',
@@ -193,6 +202,16 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.':
     '对已有密钥的 Agent，用 `hearsay keys add`、`keys use` 和 `keys remove` 换成正确的密钥。重启不会改变它保存的密钥。',
   'Restart any other process with the right HEARSAY_KEY.': '其他进程请用正确的 HEARSAY_KEY 重启。',
+  'If that member has this key, let it encrypt with it.':
+    '如果那个成员有这个密钥，让它改用此密钥加密。',
+  'Give that key to each member that lacks it: with `hearsay keys add` for an agent, and in HEARSAY_KEY for any other process.':
+    '把该密钥补给缺少它的每个成员：Agent 用 `hearsay keys add`，其他进程写入 HEARSAY_KEY。',
+  'Or let this agent encrypt with a key that all members have. Then do the same on the other members.':
+    '或者让当前节点改用所有成员都有的密钥加密，再在其他成员上做同样的操作。',
+  'Restart this agent with the label of the cluster that it should join, in --label or HEARSAY_LABEL.':
+    '把 --label 或 HEARSAY_LABEL 改为要加入的集群的标签，然后重启当前节点。',
+  "If this agent's label is the right one, restart the other side with it instead.":
+    '如果当前节点的标签没有错，请改用这个标签重启对方。',
   'Restart that member with the label of this cluster.': '用本集群的标签重新启动那个成员。',
   'Once all members have the key, remove gossipVerifyOutgoing=false and restart them in turn.':
     '所有成员都有密钥后，去掉 gossipVerifyOutgoing=false，并逐个重启。',

@@ -14,7 +14,7 @@ export function verdictWords(verdict: Verdict, self: string | undefined): Words 
   const names =
     members.slice(0, 3).join('、') + (members.length > 3 ? ` 等 ${members.length} 个` : '')
   return {
-    text: fill(text, { names, subject }),
+    text: fill(text, { names: names || '某个进程', subject }),
     why: fill(why, { names, details: verdict.why }),
     steps: steps.map((step) => ({ ...step, text: chineseSteps[step.text] ?? step.text })),
   }

@@ -15,9 +15,9 @@ interface ActionDialogProps {
   readonly isDangerous?: boolean
   /**
    * Carries out the action, and resolves with a message. If it rejects, the dialog stays open with
-   * the error.
+   * the error. It also stays open if there is no message, because it has something more to ask.
    */
-  readonly run: (form: FormData) => Promise<string>
+  readonly run: (form: FormData) => Promise<string | undefined>
   /**
    * Closes the dialog. The default clears `openDialog`, so only a view that renders the dialog
    * itself needs to pass this.
@@ -40,7 +40,9 @@ export function ActionDialog(props: ActionDialogProps) {
     isBusy.value = true
     problem.value = undefined
     try {
-      say(await run(new FormData(form)))
+      const message = await run(new FormData(form))
+      if (message === undefined) return
+      say(message)
       onClose()
     } catch (error) {
       problem.value = error

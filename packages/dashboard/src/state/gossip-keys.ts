@@ -1,11 +1,7 @@
 import { signal } from '@preact/signals'
 import { jsonBody } from '../api/client.ts'
-import type { GossipKey } from '../api/types.ts'
+import type { GossipKey, KeysAnswer } from '../api/types.ts'
 import { client } from './session.ts'
-
-interface KeysAnswer {
-  readonly keys: readonly GossipKey[]
-}
 
 /** The member's gossip keys, with the primary key first. Empty if the member does not encrypt. */
 export const gossipKeys = signal<readonly GossipKey[] | undefined>(undefined)
@@ -18,6 +14,16 @@ export async function readGossipKeys(): Promise<void> {
   } catch (error) {
     keysProblem.value = error
   }
+}
+
+export type KeyChange = 'use' | 'remove'
+
+/** Returns the members that the change would cut off, as far as they report their keys. */
+export async function cutOffBy(change: KeyChange, id: string): Promise<string[]> {
+  const { members = [] } = await client.json<KeysAnswer>('v1/keys?members')
+  return members
+    .filter(({ ids }) => (change === 'use' ? !ids.includes(id) : ids[0] === id))
+    .map(({ name }) => name)
 }
 
 /** Adds a gossip key if it is new. With `primary`, the key also becomes the one that encrypts. */

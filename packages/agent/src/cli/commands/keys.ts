@@ -1,13 +1,19 @@
 import { toggle } from '../../configuration/flag.ts'
+import { keyId, readKey } from '../../configuration/key.ts'
 import { type KeysJson, keysSchema } from '../../contract/schemas.ts'
+import { CommandFailure } from '../../failure.ts'
 import type { Output } from '../../output/output.ts'
 import type { ProcessIo } from '../../output/streams.ts'
 import type { Cell } from '../../output/table.ts'
+import type { ApiClient } from '../client/api-client.ts'
 import { clientCommand } from './command.ts'
+import { confirm } from './confirmation.ts'
 import { readText } from './input.ts'
 
 const rotation =
-  'To rotate a key: add the new one to all members, use it on all, then remove the old one from all.'
+  'To rotate a key: add the new one to all members, use it on all, then remove the old one from all. If `use` or `remove` would cut off a member, the command warns, and at a terminal it asks first.'
+
+type KeyChange = 'use' | 'remove'
 
 const keyOperand = {
   form: '<key>',
@@ -30,7 +36,7 @@ export const keysList = clientCommand({
 })
 
 function changing(
-  verb: string,
+  verb: 'add' | KeyChange,
   how: { readonly method: 'POST' | 'DELETE'; readonly primary?: true },
   secondExample: readonly [string, string],
 ) {
@@ -45,6 +51,11 @@ function changing(
     run: async ({ client, operands, output, io }) => {
       const { method, primary } = how
       const key = await readOperand(operands[0], io)
+      const warning = verb === 'add' ? undefined : await cutOffWarning(client, verb, key)
+      if (warning !== undefined) {
+        output.narrate(warning)
+        await confirm(io, output, operands[0] === '-')
+      }
       const json = primary === undefined ? { key } : { key, primary }
       show(output, await client.call({ method, path: '/v1/keys', json }, keysSchema.loose()))
     },
@@ -65,6 +76,49 @@ export const keysRemove = changing('remove', { method: 'DELETE' }, [
   'hearsay keys remove 46b8d8fae57da201',
   'remove a key by its id',
 ])
+
+/** The time that the agent may need to collect the other members' reports. */
+const reportsMs = 1_000
+
+/** Names the members that the change would cut off from this agent, if there are any. */
+async function cutOffWarning(
+  client: ApiClient,
+  change: KeyChange,
+  key: string,
+): Promise<string | undefined> {
+  const isId = /^[0-9a-f]{16}$/.test(key)
+  const id = isId ? key : idOf(key)
+  if (id === undefined) return undefined
+  const answer = await client
+    .call({ path: '/v1/keys?members', takesMs: reportsMs }, keysSchema.loose())
+    .catch((error: unknown) => {
+      // Agents up to 0.12 refuse `?members`.
+      if (error instanceof CommandFailure && error.code === 'ERR_QUERY') return undefined
+      throw error
+    })
+  // Using the primary key again changes nothing, and the agent refuses to remove it.
+  if (answer === undefined || answer.keys[0]?.id === id) return undefined
+  // The agent refuses a key that it does not have, unless `use` is given the key itself.
+  const isAdded = change === 'use' && !isId
+  if (!isAdded && !answer.keys.some((each) => each.id === id)) return undefined
+  const names = (answer.members ?? [])
+    .filter(({ ids }) => (change === 'use' ? !ids.includes(id) : ids[0] === id))
+    .map(({ name }) => name)
+  if (names.length === 0) return undefined
+  const [who, isOne] = [names.join(', '), names.length === 1]
+  return change === 'use'
+    ? `Warning: this cuts the agent off from ${who}, which ${isOne ? 'lacks' : 'lack'} the key ${id}. In a rotation, first add the key to all members.`
+    : `Warning: this cuts the agent off from ${who}, which still ${isOne ? 'encrypts' : 'encrypt'} with the key ${id}. In a rotation, first use the new key on all members.`
+}
+
+/** Returns undefined for an invalid key, because the agent explains what is wrong with it. */
+function idOf(key: string): string | undefined {
+  try {
+    return keyId(readKey(key))
+  } catch {
+    return undefined
+  }
+}
 
 async function readOperand(operand = '', io: ProcessIo): Promise<string> {
   if (operand !== '-') return operand

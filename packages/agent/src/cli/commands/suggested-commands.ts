@@ -18,7 +18,7 @@ export function withClientFlags(
   const agent = http.replace(/^http:\/\/(?=[^/]+:\d+$)/, '')
   const complete = (command: string): string => {
     if (!command.startsWith('hearsay ')) return command
-    const namesAgent = /^hearsay (doctor|kv) .*--http /.test(command)
+    const namesAgent = /^hearsay (doctor|keys|kv) .*--http /.test(command)
     const address = isNamed && !namesAgent ? ` --http ${shellQuote(agent)}` : ''
     const file = config ? ` --config ${shellQuote(config)}` : ''
     // Insert the flags before any `--`, because words after it are parsed as operands.

@@ -5,7 +5,7 @@ import { shellQuote } from '../../output/shell-quote.ts'
 import type { MemberInfo } from './snapshot.ts'
 
 type Step = VerdictJson['steps'][number]
-type Place = Pick<MemberInfo, 'host' | 'launch'>
+type Place = Pick<MemberInfo, 'host' | 'http' | 'launch'>
 
 /** Quotes the last argument of a command, and keeps the command from reading it as an option. */
 function operand(text: string): string {
@@ -25,10 +25,11 @@ function kubectl({ launch }: Place): string {
 }
 
 /** Returns a command line that runs `command` in the member's container, or else on its machine. */
-function besideProcess(place: Place, command: string): string {
+function besideProcess(place: Place, command: string, readsStdin = false): string {
   const { by, name } = place.launch ?? {}
-  if (by === 'kubernetes') return `${kubectl(place)} exec ${name} -- ${command}`
-  return by === 'container' ? `docker exec ${name} ${command}` : onMachine(place, command)
+  const exec = readsStdin ? 'exec -i' : 'exec'
+  if (by === 'kubernetes') return `${kubectl(place)} ${exec} ${name} -- ${command}`
+  return by === 'container' ? `docker ${exec} ${name} ${command}` : onMachine(place, command)
 }
 
 /**
@@ -185,12 +186,39 @@ export const steps = {
   name: (): Step[] => [
     step('Stop one of the two processes, or restart it with a different --name.'),
   ],
-  key: (): Step[] => [
+  key: (readableId: string | undefined, place: Place): Step[] => [
     step('Compare the gossip key ids of this agent and the other member.', 'hearsay keys list'),
+    ...(readableId === undefined || !place.http
+      ? []
+      : [
+          step(
+            'If that member has this key, let it encrypt with it.',
+            besideProcess(place, `hearsay keys use ${readableId} --http ${shellQuote(place.http)}`),
+          ),
+        ]),
     step(
       'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.',
     ),
     step('Restart any other process with the right HEARSAY_KEY.'),
+  ],
+  missingKey: (theirId: string | undefined, place: Place): Step[] => [
+    step(
+      'Give that key to each member that lacks it: with `hearsay keys add` for an agent, and in HEARSAY_KEY for any other process.',
+      place.http
+        ? `${besideProcess(place, `hearsay keys add - --http ${shellQuote(place.http)}`, true)} < KEY_FILE`
+        : undefined,
+    ),
+    step(
+      'Or let this agent encrypt with a key that all members have. Then do the same on the other members.',
+      theirId === undefined ? 'hearsay keys list' : `hearsay keys use ${theirId}`,
+    ),
+  ],
+  ownLabel: (place: Place): Step[] => [
+    step(
+      'Restart this agent with the label of the cluster that it should join, in --label or HEARSAY_LABEL.',
+      commandFor('restart', place),
+    ),
+    step("If this agent's label is the right one, restart the other side with it instead."),
   ],
   label: (place: Place): Step[] => [
     step('Restart that member with the label of this cluster.', commandFor('restart', place)),

@@ -21,7 +21,7 @@ export class BlockedPorts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'members'>
   private readonly node: Pick<AgentNode, 'isLost' | 'localFailure'> | undefined
   /** Checks whether ports are open. That is all we need to know, so the handshake is a no-op. */
-  private readonly portProbe = new PortProbe(() => Promise.resolve(true))
+  private readonly portProbe = new PortProbe(() => Promise.resolve('answers'))
   /**
    * When the link (TCP connection) to each member was first seen to be down, by name. Only current
    * members have an entry, which limits the size.

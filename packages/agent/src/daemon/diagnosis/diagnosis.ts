@@ -1,9 +1,10 @@
 import type { Overview } from 'hearsay'
 import { anything, type Inspector, isVisitor } from 'hearsay/internal'
 import type { ChangesJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
-import type { MemberJson } from '../../contract/schemas.ts'
+import type { KeysJson, MemberJson } from '../../contract/schemas.ts'
 import type { Peers } from '../network/links.ts'
 import { reportedChangesSchema } from './change-log.ts'
+import { handshake } from './handshake.ts'
 import { PortProbe, type Reachability } from './port-probe.ts'
 import { type Report, reportSchema } from './report.ts'
 import { Reporter, type ReporterParts } from './reporter.ts'
@@ -16,10 +17,10 @@ const requests = { report: 'hearsay:sees', changes: 'hearsay:changes' } as const
 /** How long to wait for a member's report. A healthy member answers within a few ms. */
 const answerMs = 1_000
 /**
- * If an unresponsive member's port accepts connections, we read its member list and then join it.
- * This is the timeout for each of the two steps.
+ * How long to wait for reports before a gossip key is changed. It is short, because a member that
+ * hangs would delay every step of a rotation.
  */
-const handshakeMs = 1_500
+const keysAnswerMs = 500
 /** How long the diagnosed view of the cluster is cached. */
 const freshMs = 1_000
 /** While probes fail, the agent checks this often whether it is itself cut off. */
@@ -102,9 +103,7 @@ export class Diagnosis implements Disposable {
 
   constructor(parts: DiagnosisParts) {
     this.parts = parts
-    // An open port does not prove that the member is responsive, so we also try to join the member.
-    // If only its network connection was cut, the join brings it back into the cluster.
-    this.portProbe = new PortProbe((target) => parts.list.internal.reconnect(target, handshakeMs))
+    this.portProbe = new PortProbe((target) => handshake(parts.list, target))
     this.reporter = new Reporter(parts)
     parts.peers.answer(requests.report, anything, () => {
       void this.reporter.probe()
@@ -178,6 +177,20 @@ export class Diagnosis implements Disposable {
         .sort((a, b) => a.at - b.at)
         .map(({ at, ...change }) => ({ time: new Date(at).toISOString(), ...change })),
     }
+  }
+
+  /**
+   * Returns the ids of the other members' gossip keys, for the members that report them. The cached
+   * view is of no use here, because a script rotates keys faster than the cache expires.
+   */
+  async keysOfMembers(): Promise<NonNullable<KeysJson['members']>> {
+    const { list, peers } = this.parts
+    const alive = peers.names.filter((name) => list.member(name)?.state === 'alive').sort()
+    const answers = alive.map(async (name) => {
+      const ids = (await this.requestReport(name, keysAnswerMs))?.report.keyIds
+      return ids === undefined ? [] : [{ name, ids }]
+    })
+    return (await Promise.all(answers)).flat()
   }
 
   /** Finds out whether probes fail because of their targets or because of our own network. */
@@ -279,9 +292,12 @@ export class Diagnosis implements Disposable {
     return await this.parts.overviews?.read({ timeoutMs: answerMs }, filter).catch(() => undefined)
   }
 
-  private async requestReport(name: string): Promise<ReceivedReport | undefined> {
+  private async requestReport(
+    name: string,
+    timeoutMs = answerMs,
+  ): Promise<ReceivedReport | undefined> {
     const sentAt = Date.now()
-    const answer = await this.parts.peers.ask(name, requests.report, undefined, answerMs)
+    const answer = await this.parts.peers.ask(name, requests.report, undefined, timeoutMs)
     const roundTripMs = Date.now() - sentAt
     const { data: report } = reportSchema.safeParse(answer)
     if (report === undefined) return undefined

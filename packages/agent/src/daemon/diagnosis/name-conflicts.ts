@@ -26,7 +26,7 @@ export class NameConflicts implements Disposable {
     list: Pick<AgentMemberlist, 'member' | 'on'>,
     // An open port is proof enough that the process still runs.
     portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose> = new PortProbe(() =>
-      Promise.resolve(true),
+      Promise.resolve('answers'),
     ),
     now: () => number = Date.now,
   ) {

@@ -1,5 +1,4 @@
 import { connect, type Socket } from 'node:net'
-import { MemberlistError } from '@hearsay/memberlist'
 import { localFailure } from '@hearsay/memberlist/internal'
 
 /**
@@ -7,11 +6,22 @@ import { localFailure } from '@hearsay/memberlist/internal'
  * - `refused`: the host is up and the process is gone.
  * - `open`: the port accepts connections, but no member answers there.
  * - `expired`: the port presents a TLS certificate that has expired.
+ * - `lacks-key`: a member answers that it cannot decrypt our message.
+ * - `other-key`, `other-label`: a member answers with a gossip key or label that we do not have.
  * - `silent`: not even the host answers.
  * - `answers`: the port accepts connections, and the `Handshake` has succeeded.
  * - `untested`: this agent could not open a connection, for example for lack of file descriptors.
  */
-export type Reachability = 'refused' | 'open' | 'expired' | 'silent' | 'answers' | 'untested'
+export type Reachability =
+  | 'refused'
+  | 'open'
+  | 'expired'
+  | 'lacks-key'
+  | 'other-key'
+  | 'other-label'
+  | 'silent'
+  | 'answers'
+  | 'untested'
 
 export interface Target {
   readonly name: string
@@ -26,11 +36,8 @@ interface ProbeResult {
 
 const connectMs = 1_000
 const againMs = 10_000
-/**
- * Resolves with true if a member answers on the open port. A rejection gives the result `expired`
- * if the cause is an expired certificate, and otherwise `open`.
- */
-export type Handshake = (target: Target) => Promise<boolean>
+/** Finds out what answers on an open port. Never rejects. */
+export type Handshake = (target: Target) => Promise<Reachability>
 
 /**
  * The maximum number of concurrent connection attempts. Further members wait for the next probe.
@@ -60,8 +67,9 @@ export class PortProbe implements Disposable {
   }
 
   /**
-   * Probes the targets, and returns the results by name. It waits only for targets that have no
-   * result yet. For the others it returns the previous result, even if a new attempt is running.
+   * Probes the targets, and returns the results by name. It waits for targets that have no result
+   * yet, and for those that refused, because their hosts answer quickly and their processes may have
+   * restarted. For the others it returns the previous result, even if a new attempt is running.
    */
   async probe(targets: readonly Target[]): Promise<ReadonlyMap<string, Reachability>> {
     const wanted = new Map(targets.map((target) => [targetKey(target), target]))
@@ -73,7 +81,8 @@ export class PortProbe implements Disposable {
       const isDue = known === undefined || now - known.at > againMs
       if (isDue && !this.kept.has(key) && this.trying.size < maxAttempts) this.try(key, target)
       const trying = this.trying.get(key)
-      if (known === undefined && trying !== undefined) waited.push(trying)
+      const isAwaited = known === undefined || known.result === 'refused'
+      if (isAwaited && trying !== undefined) waited.push(trying)
     }
     await Promise.all(waited)
     return new Map(
@@ -123,20 +132,12 @@ export class PortProbe implements Disposable {
         socket.setKeepAlive(true, keepAliveMs)
         this.kept.set(key, socket)
         clearTimeout(timer)
-        this.handshake(target).then(
-          (isThere) => {
-            if (isThere) this.disconnect(key)
-            found(isThere ? 'answers' : 'open')
-          },
-          (error: unknown) => {
-            const isExpired =
-              error instanceof MemberlistError && error.data['reason'] === 'CERT_HAS_EXPIRED'
-            // Close the connection. A port is not probed again while we keep its connection, so we
-            // would never notice a renewed certificate.
-            if (isExpired) this.disconnect(key)
-            found(isExpired ? 'expired' : 'open')
-          },
-        )
+        void this.handshake(target).then((result) => {
+          // A port is not probed again while we keep its connection, so we would never notice a
+          // renewed certificate or a corrected key.
+          if (result !== 'open') this.disconnect(key)
+          found(result)
+        })
       })
       socket.once('close', () => {
         // Once the connection has closed, its result is outdated. Forget it, so that the next probe

@@ -52,6 +52,7 @@ const causes: ReadonlyMap<string, readonly string[]> = new Map([
     'store-behind',
     ['address-unreachable', 'name-conflict', 'link-unreachable', 'local-failure', 'stuck'],
   ],
+  ['absent-member', ['wrong-key']],
 ])
 
 /** @param known the verdicts that were derived from the rest of the snapshot */

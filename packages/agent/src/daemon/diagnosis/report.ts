@@ -119,6 +119,16 @@ export const reportSchema = z.object({
     })
     .optional()
     .catch(undefined),
+  /**
+   * The ids of the sender's gossip keys, beginning with the key that encrypts. Releases up to 0.12
+   * send none.
+   */
+  keyIds: z
+    .array(z.string().regex(/^[0-9a-f]{16}$/))
+    .min(1)
+    .max(1_024)
+    .optional()
+    .catch(undefined),
   /** Whether the sender has a gossip key, but sends or accepts unencrypted traffic. */
   allowsPlaintext: z.boolean().optional(),
   isCertificateExpired: z.boolean().optional(),

@@ -1,5 +1,6 @@
 import type { KeyValueStore } from '@hearsay/kv'
 import { plaintextWarning } from 'hearsay/internal'
+import { keyId } from '../../configuration/key.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { MemberChangeLog } from './change-log.ts'
 import { EventLoopDelay } from './event-loop-delay.ts'
@@ -117,6 +118,7 @@ export class Reporter implements Disposable {
           path: this.parts.dataDir,
         },
       }),
+      keyIds: list.keyring?.keys.map(keyId),
       allowsPlaintext: Boolean(list.keyring?.size && plaintextWarning(list.settings)),
       isCertificateExpired: list.internal.isCertificateExpired,
       unreadable: store.unreadableMembers?.slice(0, 64),

@@ -3,7 +3,7 @@ import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { ageText } from '../../output/age.ts'
 import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
-import type { Report } from './report.ts'
+import { mismatchVerdicts } from './mismatch-verdicts.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
 
 /**
@@ -19,7 +19,7 @@ const clockMs = 5_000
 export function selfReports(snapshot: Snapshot): VerdictJson[] {
   return [
     ...nameConflicts(snapshot),
-    ...keyMismatches(snapshot),
+    ...mismatchVerdicts(snapshot),
     ...withoutUdp(snapshot),
     ...stuck(snapshot),
     ...clocks(snapshot),
@@ -61,66 +61,6 @@ function nameConflicts(snapshot: Snapshot): VerdictJson[] {
       ...(ages.length > 0 && { sinceMs: Math.max(...ages) }),
     })
   })
-}
-
-type Mismatch = Report['strangers'][number]
-
-function membersAt({ members }: Snapshot, { host, ports }: Mismatch): string[] {
-  return [...members].flatMap(([name, info]) =>
-    info.host === host && ports.includes(info.port) ? [name] : [],
-  )
-}
-
-/**
- * Returns the members that use a different gossip key or label. They cannot answer our probes, but
- * must not be reported as hung.
- */
-export function unreadableMembers(snapshot: Snapshot): ReadonlySet<string> {
-  const reported = [...snapshot.reports.values()].flatMap(({ strangers }) => strangers)
-  return new Set(reported.flatMap((mismatch) => membersAt(snapshot, mismatch)))
-}
-
-function keyMismatches(snapshot: Snapshot): VerdictJson[] {
-  const own = snapshot.reports.get(snapshot.self)?.strangers ?? []
-  const [first] = own
-  if (snapshot.members.size === 1 && first !== undefined)
-    return [otherKeyHere(snapshot, own, first)]
-  const found = new Map<string, [Mismatch, ...Mismatch[]]>()
-  for (const { strangers } of snapshot.reports.values()) {
-    for (const mismatch of strangers) {
-      const key = `${mismatch.kind} ${mismatch.host}`
-      found.set(key, [mismatch, ...(found.get(key) ?? [])])
-    }
-  }
-  return [...found.values()].map((reported) => {
-    const [{ host, kind, text }] = reported
-    const sinceMs = Math.max(...reported.map((each) => each.sinceMs))
-    const members = [...new Set(reported.flatMap((each) => membersAt(snapshot, each)))]
-    const about = {
-      code: 'wrong-key' as const,
-      text: `${members.length === 0 ? `Somebody at ${host}` : namesText(members)} has another gossip ${kind}.`,
-      why: text,
-      members,
-      steps: steps[kind](snapshot.members.get(members[0] ?? '') ?? { host }),
-    }
-    return verdict(snapshot, about, { agree: reported.length, sinceMs })
-  })
-}
-
-/**
- * Builds the diagnosis that this agent has the wrong gossip key or label. A lone member that cannot
- * read the others' packets is probably the misconfigured one.
- */
-function otherKeyHere(snapshot: Snapshot, own: readonly Mismatch[], first: Mismatch): VerdictJson {
-  const hosts = namesText(own.map(({ host }) => host))
-  const about = {
-    code: 'wrong-key' as const,
-    text: `This member has another gossip ${first.kind} than ${hosts}.`,
-    why: `${first.text} Until then ${snapshot.self} is alone.`,
-    members: [snapshot.self],
-    steps: steps[first.kind](infoOf(snapshot, snapshot.self)),
-  }
-  return verdict(snapshot, about, { sinceMs: Math.max(...own.map(({ sinceMs }) => sinceMs)) })
 }
 
 function withoutUdp(snapshot: Snapshot): VerdictJson[] {

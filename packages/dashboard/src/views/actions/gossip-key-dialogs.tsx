@@ -1,8 +1,16 @@
 import { useSignal } from '@preact/signals'
-import { t } from '../../i18n/index.ts'
+import { useEffect } from 'preact/hooks'
+import { namesText, t } from '../../i18n/index.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
-import { newGossipKey, putGossipKey, removeGossipKey } from '../../state/gossip-keys.ts'
+import { Banner } from '../../parts/notice.tsx'
+import {
+  cutOffBy,
+  type KeyChange,
+  newGossipKey,
+  putGossipKey,
+  removeGossipKey,
+} from '../../state/gossip-keys.ts'
 
 /** The first step of a rotation: add a key that only decrypts. */
 export function KeyAddDialog() {
@@ -43,45 +51,63 @@ export function KeyAddDialog() {
   )
 }
 
-export function KeyUseDialog({ id }: { readonly id: string }) {
-  return (
-    <ActionDialog
-      title={t('keyUse')}
-      intro={t('keyUseIntro', { id })}
-      run={async () => {
-        await putGossipKey(id, true)
-        return t('keyUsed', { id })
-      }}
-    >
-      <Confirmed text={t('keyUseConfirm')} />
-    </ActionDialog>
-  )
-}
+const texts = {
+  use: {
+    title: 'keyUse',
+    intro: 'keyUseIntro',
+    sure: 'keyUseConfirm',
+    cutsOff: 'keyUseCutsOff',
+    done: 'keyUsed',
+  },
+  remove: {
+    title: 'keyRemove',
+    intro: 'keyRemoveIntro',
+    sure: 'keyRemoveConfirm',
+    cutsOff: 'keyRemoveCutsOff',
+    done: 'keyRemoved',
+  },
+} as const
 
-export function KeyRemoveDialog({ id }: { readonly id: string }) {
-  return (
-    <ActionDialog
-      title={t('keyRemove')}
-      intro={t('keyRemoveIntro', { id })}
-      isDangerous
-      run={async () => {
-        await removeGossipKey(id)
-        return t('keyRemoved', { id })
-      }}
-    >
-      <Confirmed text={t('keyRemoveConfirm')} />
-    </ActionDialog>
-  )
-}
+const maxNames = 20
 
 /**
- * A required checkbox, with which the operator confirms a condition that the agent cannot check.
+ * The second and third step of a rotation. The dialog names the members that would be cut off. The
+ * operator has to tick a box even if there are none, because some members do not report their keys.
  */
-function Confirmed({ text }: { readonly text: string }) {
+export function KeyChangeDialog({
+  change,
+  id,
+}: {
+  readonly change: KeyChange
+  readonly id: string
+}) {
+  const { cutsOff, done, intro, sure, title } = texts[change]
+  const cutOff = useSignal<readonly string[]>([])
+  const check = async () => (cutOff.value = await cutOffBy(change, id))
+  // `run` checks again, and shows the error if that fails too.
+  useEffect(() => void check().catch(() => undefined), [change, id])
+  const names = cutOff.value
   return (
-    <label class="check">
-      <input type="checkbox" name="sure" required />
-      {text}
-    </label>
+    <ActionDialog
+      title={t(title)}
+      intro={t(intro, { id })}
+      isDangerous={change === 'remove' || names.length > 0}
+      run={async () => {
+        if ((await check()).some((name) => !names.includes(name))) return undefined
+        await (change === 'use' ? putGossipKey(id, true) : removeGossipKey(id))
+        return t(done, { id })
+      }}
+    >
+      {names.length > 0 && (
+        <Banner kind="warning" sign="warning">
+          <p role="alert">{t(cutsOff, { names: namesText(names, maxNames) })}</p>
+        </Banner>
+      )}
+      {/* The key clears the tick whenever the names change. */}
+      <label class="check" key={names.join()}>
+        <input type="checkbox" name="sure" required />
+        {t(names.length > 0 ? 'keyCutOffConfirm' : sure)}
+      </label>
+    </ActionDialog>
   )
 }

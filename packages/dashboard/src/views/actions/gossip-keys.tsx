@@ -4,7 +4,7 @@ import { Problem } from '../../parts/notice.tsx'
 import { isLive } from '../../state/connection.ts'
 import { gossipKeys, keysProblem, readGossipKeys } from '../../state/gossip-keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
-import { KeyAddDialog, KeyRemoveDialog, KeyUseDialog } from './gossip-key-dialogs.tsx'
+import { KeyAddDialog, KeyChangeDialog } from './gossip-key-dialogs.tsx'
 
 /** Lists the gossip keys, and explains how to rotate them without disconnecting a member. */
 export function GossipKeys() {
@@ -56,7 +56,7 @@ function KeyList() {
                 type="button"
                 aria-label={`${t('keyUse')}: ${id}`}
                 onClick={() => {
-                  openDialog.value = <KeyUseDialog id={id} />
+                  openDialog.value = <KeyChangeDialog change="use" id={id} />
                 }}
               >
                 {t('keyUse')} …
@@ -66,7 +66,7 @@ function KeyList() {
                 class="danger"
                 aria-label={`${t('keyRemove')}: ${id}`}
                 onClick={() => {
-                  openDialog.value = <KeyRemoveDialog id={id} />
+                  openDialog.value = <KeyChangeDialog change="remove" id={id} />
                 }}
               >
                 {t('keyRemove')} …

@@ -52,7 +52,7 @@ interface Messaging {
 
 interface Monitoring {
   readonly readiness: Pick<Readiness, 'firstCopy' | 'reasons'>
-  readonly diagnosis: Pick<Diagnosis, 'changes' | 'view'>
+  readonly diagnosis: Pick<Diagnosis, 'changes' | 'keysOfMembers' | 'view'>
   readonly events: EventLog
   readonly history: Pick<MetricHistory, 'json'>
   readonly metrics: Pick<Metrics, 'contentType' | 'text'>

@@ -5,9 +5,9 @@ import {
   configSchema,
   healthSchema,
   keyRequestSchema,
+  keysQuery,
   keysSchema,
   notReadySchema,
-  revealQuery,
   statsSchema,
 } from '../../../contract/schemas.ts'
 import { version } from '../../../version.ts'
@@ -34,16 +34,17 @@ export function operatorRoutes(
     route({
       call: 'GET /v1/keys',
       summary: 'The gossip keys, by their ids',
-      query: revealQuery,
+      query: keysQuery,
       answer,
-      handle: ({ client, query }) => {
+      handle: async ({ client, query }) => {
         if (query.reveal && !hasToken) {
           const hint = 'Start the agent with HEARSAY_TOKEN, or tell keys apart by their ids.'
           const detail = 'Keys are revealed only if the API requires a token.'
           throw new HttpProblem('ERR_KEY', detail, { status: 403, hint })
         }
         if (query.reveal) logReveal(`The gossip keys were revealed to ${client.address}.`)
-        return agent.keys.list(query.reveal)
+        const members = query.members ? await agent.diagnosis.keysOfMembers() : undefined
+        return { ...agent.keys.list(query.reveal), members }
       },
     }),
     route({

@@ -1,0 +1,123 @@
+import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
+import { namesText } from '../../output/names-text.ts'
+import { steps } from './advice.ts'
+import type { Reachability } from './port-probe.ts'
+import type { Report } from './report.ts'
+import { infoOf, type Snapshot, verdict } from './snapshot.ts'
+
+type Mismatch = Report['strangers'][number] & { readonly observer: string }
+
+/** Returns the verdicts (diagnosed faults) about gossip keys and labels that do not match. */
+export function mismatchVerdicts(snapshot: Snapshot): VerdictJson[] {
+  return [...unreadableSenders(snapshot), ...withoutOurKey(snapshot)]
+}
+
+/**
+ * Returns the members that use a different gossip key or label. They cannot answer our probes, but
+ * must not be reported as hung.
+ */
+export function unreadableMembers(snapshot: Snapshot): ReadonlySet<string> {
+  return new Set(mismatchesOf(snapshot).flatMap((mismatch) => membersAt(snapshot, mismatch)))
+}
+
+/** The mismatches that the members report, and those that this agent's port probes have found. */
+function mismatchesOf(snapshot: Snapshot): Mismatch[] {
+  const probed = (['key', 'label'] as const).flatMap((kind) =>
+    probedAs(snapshot, `other-${kind}`).map((name) => {
+      const { host, port, sinceMs } = infoOf(snapshot, name)
+      const text = `${host} answers, but with another gossip ${kind}. Give both the same ${kind}.`
+      return { kind, host, ports: [port], text, sinceMs, observer: snapshot.self }
+    }),
+  )
+  const reported = [...snapshot.reports].flatMap(([observer, { strangers }]) =>
+    strangers.map((stranger) => ({ ...stranger, observer })),
+  )
+  return [...probed, ...reported]
+}
+
+function probedAs({ reach }: Snapshot, wanted: Reachability): string[] {
+  return [...reach].flatMap(([name, result]) => (result === wanted ? name : [])).sort()
+}
+
+function membersAt({ members }: Snapshot, { host, ports }: Mismatch): string[] {
+  return [...members].flatMap(([name, info]) =>
+    info.host === host && ports.includes(info.port) ? [name] : [],
+  )
+}
+
+function unreadableSenders(snapshot: Snapshot): VerdictJson[] {
+  const all = mismatchesOf(snapshot)
+  const own = all.filter(({ observer }) => observer === snapshot.self)
+  if (snapshot.members.size === 1 && own.length > 0) return [mismatchHere(snapshot, own)]
+  const found = new Map<string, Mismatch[]>()
+  for (const mismatch of all) {
+    const key = `${mismatch.kind} ${mismatch.host}`
+    found.set(key, [mismatch, ...(found.get(key) ?? [])])
+  }
+  return [...found.values()].map((reported) => {
+    const [{ host, kind, text }] = reported
+    const [readableId] = reported.flatMap(
+      (each) => snapshot.reports.get(each.observer)?.keyIds ?? [],
+    )
+    const members = [...new Set(reported.flatMap((each) => membersAt(snapshot, each)))].sort()
+    const names = members.length === 0 ? `Somebody at ${host}` : namesText(members)
+    const place = snapshot.members.get(members[0] ?? '') ?? { host }
+    const about = {
+      code: 'wrong-key' as const,
+      subject: kind,
+      text: `${names} ${members.length > 1 ? 'have' : 'has'} another gossip ${kind}.`,
+      why: text,
+      members,
+      steps: kind === 'label' ? steps.label(place) : steps.key(readableId, place),
+    }
+    return verdict(snapshot, about, {
+      agree: new Set(reported.map((each) => each.observer)).size,
+      sinceMs: Math.max(...reported.map((each) => each.sinceMs)),
+    })
+  })
+}
+
+/**
+ * Builds the diagnosis that this agent has the wrong gossip key or label. A lone member that cannot
+ * read the others' packets is probably the misconfigured one.
+ */
+function mismatchHere(snapshot: Snapshot, own: readonly Mismatch[]): VerdictJson {
+  const { self } = snapshot
+  const [{ kind, host, text }] = own
+  const about = {
+    code: 'wrong-key' as const,
+    subject: kind,
+    text: `This member has another gossip ${kind} than ${namesText(own.map((each) => each.host))}.`,
+    why: `${text} Until then ${self} is alone.`,
+    members: [self],
+    steps:
+      kind === 'label' ? steps.ownLabel(infoOf(snapshot, self)) : steps.key(undefined, { host }),
+  }
+  return verdict(snapshot, about, { sinceMs: Math.max(...own.map(({ sinceMs }) => sinceMs)) })
+}
+
+/**
+ * Returns a verdict for the members that cannot read this agent, although it can read them. That
+ * happens if a key is used before all members have it, or removed while some still use it.
+ */
+function withoutOurKey(snapshot: Snapshot): VerdictJson[] {
+  const { self } = snapshot
+  const members = probedAs(snapshot, 'lacks-key')
+  if (members.length === 0) return []
+  const [ours, ...others] = snapshot.reports.get(self)?.keyIds ?? []
+  const isOne = members.length === 1
+  const about = {
+    code: 'wrong-key' as const,
+    subject: 'missing-key',
+    text: `${namesText(members)} ${isOne ? 'lacks' : 'lack'} the gossip key with which ${self} encrypts.`,
+    why: `${isOne ? 'It runs' : 'They run'}, but cannot decrypt messages with the key ${ours}. A key rotation has probably skipped a step.`,
+    members,
+    // The members encrypt with one of our other keys. We know which only if there is no choice.
+    steps: steps.missingKey(
+      others.length === 1 ? others[0] : undefined,
+      infoOf(snapshot, members[0]),
+    ),
+  }
+  const sinceMs = Math.max(...members.map((name) => infoOf(snapshot, name).sinceMs))
+  return [verdict(snapshot, about, { of: 1, sinceMs })]
+}

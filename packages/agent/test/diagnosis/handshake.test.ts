@@ -1,0 +1,46 @@
+// @module-tag slow
+import { createServer } from 'node:net'
+import { Keyring, Memberlist } from '@hearsay/memberlist'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { ignoreStalls } from '../../../../test/support/stalls.ts'
+import { handshake } from '../../src/daemon/diagnosis/handshake.ts'
+
+ignoreStalls()
+
+const host = '127.0.0.1'
+const [OLD, NEW] = [1, 2].map((byte) => new Uint8Array(32).fill(byte))
+
+async function member(name, keys, label = 'shop') {
+  const keyring = keys.length > 0 ? new Keyring(keys) : undefined
+  const list = await Memberlist.create({ name, label, keyring, bind: { host, port: 0 } })
+  list.on('warning', () => {})
+  onTestFinished(() => list.shutdown())
+  return list
+}
+
+describe('The handshake with a missing member', () => {
+  test.each([
+    ['answers', 'has our keys', [NEW, OLD]],
+    ['lacks-key', 'has removed the key with which we encrypt', [NEW]],
+    ['other-key', 'encrypts with a key that we lack', [new Uint8Array(16), OLD]],
+    ['other-key', 'has no key', []],
+  ])('finds %s if it %s', async (expected, _, keys) => {
+    const [self, other] = [await member('a', [OLD, NEW]), await member('b', keys)]
+    if (expected === 'answers') await self.join([`${host}:${other.local.port}`])
+    expect(await handshake(self, other.local)).toBe(expected)
+  })
+
+  test('finds other-label if it has tried to join us with another label', async () => {
+    const [self, other] = [await member('a', [OLD]), await member('b', [OLD], 'shpo')]
+    await other.join([`${host}:${self.local.port}`], { retry: false }).catch(() => {})
+    expect(await handshake(self, other.local)).toBe('other-label')
+  })
+
+  test('blames neither key nor label if a proxy closes the connection', async () => {
+    const proxy = createServer((socket) => socket.destroy())
+    await new Promise((resolve) => proxy.listen(0, host, resolve))
+    onTestFinished(() => void proxy.close())
+    const target = { name: 'b', host, port: proxy.address().port }
+    expect(await handshake(await member('a', [OLD]), target)).toBe('open')
+  })
+})
