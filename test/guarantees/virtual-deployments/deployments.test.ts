@@ -22,7 +22,7 @@ import { Fleet } from './fleet.ts'
 import keptPlans from './kept-plans.json' with { type: 'json' }
 import { plainPlan as plan } from './plain-plan.ts'
 import type { Plan } from './plan.ts'
-import { runSeed } from './run.ts'
+import { type Outcome, runSeed } from './run.ts'
 import usualExcuses from './usual-excuses.json' with { type: 'json' }
 
 afterEach(() => {
@@ -176,8 +176,10 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['locks'],
       episodes: [{ situation: 'waiter misses writes in long steps', faults: [] }],
     },
+    // About one seed in three has this wait, and any change in the traffic changes which ones do.
     lockSlowAfterCopy: {
-      seed: 5,
+      seed: 6,
+      lastSeed: 30,
       size: 2,
       most: 2,
       roundTripMs: 10,
@@ -212,10 +214,14 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
     'is triggered by a fixed test plan (%s)',
     async (name) => {
       expect(pinned).toHaveProperty(name)
-      const { seed, ...situation } = pinned[name]
-      const { excuses, violations } = await runSeed(seed, { ...plan, ...situation })
-      expect(violations).toEqual([])
-      expect(Object.fromEntries(excuses)).toHaveProperty(name)
+      const { seed, lastSeed = seed, ...situation } = pinned[name]
+      let outcome: Outcome
+      for (let each = seed; each <= lastSeed; each++) {
+        outcome = await runSeed(each, { ...plan, ...situation })
+        if (outcome.excuses.some(([excuse]) => excuse === name)) break
+      }
+      expect(outcome.violations).toEqual([])
+      expect(Object.fromEntries(outcome.excuses)).toHaveProperty(name)
     },
   )
 })
