@@ -1,5 +1,5 @@
 // @module-tag slow
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram as example } from '../../packages/memberlist/test/shell/programs.ts'
 import { needs } from '../support/platform.ts'
 
@@ -18,10 +18,15 @@ describe('among the example programs,', () => {
 
   it('`registry` answers every request while one backend replaces another', async () => {
     needs('signals')
-    const gateway = example('registry', 'gateway')
+    const start = (...args) => {
+      const program = example('registry', ...args)
+      onTestFinished(() => program.kill())
+      return program
+    }
+    const gateway = start('gateway')
     const [url, address] = (await gateway.line(() => true)).match(/\S*127\.0\.0\.1:\d+/g)
     const startBackend = async () => {
-      const program = example('registry', 'backend', address)
+      const program = start('backend', address)
       const [name] = (await program.line(() => true)).split(' ')
       while ((await (await fetch(url)).text()) !== name);
       return program
