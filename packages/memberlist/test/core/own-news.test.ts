@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { goRules } from '../../src/core/rules.ts'
+import { goRules, ourRules, type Rules } from '../../src/core/rules.ts'
 import { alive, dead, ping, suspect } from './messages.ts'
 import { missed, newsTrials } from './news-trials.ts'
 import { solo } from './solo.ts'
@@ -8,7 +8,7 @@ import type { NodeOptions, WorldNode } from './world-node.ts'
 
 const names = (count: number) => Array.from({ length: count }, (_, index) => `m${index}`)
 
-/** The first round of gossip would come after 199 ms, and the next after a minute. */
+/** No round of gossip comes within a test, so every packet is a direct one. */
 const SLOW_GOSSIP = { gossipIntervalMs: 60_000 }
 
 /** One member whose peers are played by the test. It has sent nothing, and has nothing queued. */
@@ -263,22 +263,25 @@ describe('a newcomer', () => {
   })
 })
 
-describe.each(['join', 'change', 'leave'] as const)('a %s in a quiet cluster', (kind) => {
-  it.each([3, 9, 30, 100])(
-    'reaches all of %i members within 60 ms',
-    { tags: 'simulation' },
-    (members) => {
-      const times = newsTrials({ members, newcomers: 20, seed: members })[kind]
-      expect(Math.max(...times)).toBeLessThanOrEqual(members < 100 ? 60 : 1_000)
-    },
-  )
+describe('a join, a change and a leave in a quiet cluster', { tags: 'simulation' }, () => {
+  const kinds = ['join', 'change', 'leave'] as const
 
-  it('misses a member at most a fifth as often as in Go, at 5 % loss', {
-    tags: 'simulation',
-  }, () => {
-    const trials = { members: 9, newcomers: 300, loss: 0.05 }
-    const inGo = missed(newsTrials({ ...trials, rules: goRules })[kind])
-    expect(inGo).toBeGreaterThan(4)
-    expect(missed(newsTrials(trials)[kind])).toBeLessThanOrEqual(inGo / 5)
+  it.each([3, 9, 30, 100])('each reach all of %i members within 60 ms', (members) => {
+    const times = newsTrials({ members, newcomers: 20, seed: members })
+    for (const kind of kinds) expect(Math.max(...times[kind]), kind).toBeLessThanOrEqual(60)
+  })
+
+  it('each miss a member at most a fifth as often as in Go, at 5 % loss', () => {
+    // Each newcomer gets a new cluster, since departed members would raise the retransmit limit.
+    const trials = (rules: Rules) =>
+      Array.from({ length: 300 }, (_, seed) =>
+        newsTrials({ members: 9, newcomers: 1, loss: 0.05, seed, rules }),
+      )
+    const [inGo, ours] = [trials(goRules), trials(ourRules)]
+    for (const kind of kinds) {
+      const missedInGo = missed(inGo.flatMap((times) => times[kind]))
+      expect(missedInGo, kind).toBeGreaterThan(4)
+      expect(missed(ours.flatMap((times) => times[kind])), kind).toBeLessThanOrEqual(missedInGo / 5)
+    }
   })
 })

@@ -128,7 +128,9 @@ describe('reconnecting to the address of a failed member', () => {
 })
 
 describe('a member whose seeds are re-created under new names', () => {
-  async function recreate(cluster: VirtualCluster, options: MemberlistOptions, extra: string[]) {
+  async function recreate(cluster: VirtualCluster, given: MemberlistOptions, extra: string[]) {
+    // A retry that begins during the partition below hangs for this long.
+    const options = { ...given, tcpTimeoutMs: 1_000 }
     const seeds = await cluster.startAll(['old-1', 'old-2', 'old-3'], options)
     const addresses = seeds.map(addressOf)
     const workers = [await cluster.start('a', options), await cluster.start('b', options)]
