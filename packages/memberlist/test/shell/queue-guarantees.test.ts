@@ -212,6 +212,13 @@ describe('streams whose messages wait', () => {
     expect(300 - heard.length).toBeLessThanOrEqual(256)
   })
 
+  it('count their data once, so that 9 MiB do not end the pauses', { tags: 'slow' }, async () => {
+    const { cluster, a, b, heard } = await pair()
+    void codeOf(a.sendReliable(b.bound, Buffer.alloc(9 * 1024 * 1024)))
+    while (b.internal.unfinished.callbacks.added < 2) await cluster.elapse(10)
+    expect(heard.length).toBe(0)
+  })
+
   it('are not evicted, which would deliver their messages twice', async () => {
     const { cluster, a, b, heard, release } = await pair({ maxStreams: 1 })
     const first = a.sendReliable(b.bound, 'first')

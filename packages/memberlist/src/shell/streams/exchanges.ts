@@ -332,7 +332,7 @@ export class Exchanges {
       stream.deadline(LONGEST_TIMEOUT_MS)
       // The queue limits the waiting streams. An eviction would make the sender repeat the message.
       this.limiter.remove(limited)
-      await unfinished.callbacks.passed(SOCKET_BYTES + bytes.length)
+      await unfinished.callbacks.passed(SOCKET_BYTES)
       stream.deadline(this.settings.tcpTimeoutMs)
       return
     }
