@@ -1,5 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
+import { MemberLinks } from '../../src/index.ts'
 import { CallbackQueue } from '../../src/shell/events/callback-queue.ts'
 import { Events } from '../../src/shell/events/emitter.ts'
 import { codeOf, hold, link, linkedMember, patient } from './linked-members.ts'
@@ -217,6 +218,45 @@ describe('a member with slow callbacks', () => {
     b.list.node.events.emit(message())
     await b.list.join([`127.0.0.1:${c.list.bound.port}`])
     expect(await b.links.ask('c', 'answer', content)).toBeDefined()
+  })
+
+  it('can ask a new member from a listener for join', async () => {
+    const [{ b }, c] = [await pair(), await linkedMember('c')]
+    c.links.answer('answer', () => content)
+    const answer = new Promise((resolve) => {
+      b.list.on('join', () => resolve(b.links.ask('c', 'answer', content)))
+    })
+    await b.list.join([`127.0.0.1:${c.list.bound.port}`])
+    expect(await answer).toBeDefined()
+  })
+
+  it('can send a request from a join event that predates the links of its member', async () => {
+    const { b, hold } = await pair()
+    const { list } = await linkedMember('c')
+    await list.internal.links.shutdown()
+    const release = hold()
+    b.list.node.events.emit(message())
+    await b.list.join([`127.0.0.1:${list.bound.port}`])
+    ;(await MemberLinks.open(list, { port: 0 })).handle('greet', () => 'hi')
+    while (!b.list.member('c').speaks?.links) await turn()
+    const reply = new Promise((resolve) => {
+      b.list.on('join', ({ member }) =>
+        resolve(codeOf(b.links.request(member, 'greet', '', patient))),
+      )
+    })
+    await release()
+    expect(await reply).toBe('hi')
+  })
+
+  it('accepts a join event whose member was forgotten meanwhile', async () => {
+    const { a, b } = await pair()
+    const failed = vi.spyOn(b.list.node.warnings, 'callbackFailed')
+    b.list.node.events.emit({
+      type: 'join',
+      member: { ...a.list.local, name: 'gone', local: false },
+    })
+    await turn()
+    expect(failed).not.toHaveBeenCalled()
   })
 
   it.each([

@@ -197,8 +197,10 @@ export class MemberLinks implements AsyncDisposable {
   ): Promise<LinkContent | undefined> {
     if (!this.isOpen) return Promise.resolve(undefined)
     if (!isSendable(data, 'MemberLinks.ask', this.list)) return Promise.resolve(undefined)
-    // The event that tells the links of a new member may still be waiting behind messages.
-    const listed = this.shared.unfinished.callbacks.isFree ? undefined : this.list.member(member)
+    // The event that tells the links of a new member may still be waiting behind messages, or behind
+    // the listener for `join` that calls us. Otherwise, we save the cost of a snapshot.
+    const isUpToDate = this.shared.unfinished.callbacks.isFree && this.shared.mayDeliver(member)
+    const listed = isUpToDate ? undefined : this.list.member(member)
     if (listed?.state === 'alive') this.shared.update(listed)
     return new Promise((resolve) => {
       const settle = (result: RequestResult): void =>

@@ -28,6 +28,8 @@ interface Owner {
     readonly messages: Messages
     readonly unfinished?: UnfinishedWork
   }
+  /** An application's fake of a member may lack this call. */
+  member?(name: string): Member | undefined
   announce(speaks: Optional<Speaks>): void
   on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
   off(name: 'event', listener: (event: MemberlistEvent) => void): unknown
@@ -120,6 +122,11 @@ export class SharedLinks {
     return name === this.name ? this.own.request(request) : this.node?.request(name, request)
   }
 
+  /** See `LinkNode.mayDeliver`. */
+  mayDeliver(name: string): boolean {
+    return this.node?.mayDeliver(name) === true
+  }
+
   /** Records whether, and where, a live member accepts links. */
   update({ name, host, speaks, local }: Member): void {
     if (local) return
@@ -183,8 +190,10 @@ export class SharedLinks {
   }
 
   private readonly onEvent = (event: MemberlistEvent): void => {
-    if (event.type === 'join' || event.type === 'update') this.update(event.member)
-    else if (event.type === 'fail' || event.type === 'leave') {
+    if (event.type === 'join' || event.type === 'update') {
+      // The event's snapshot may lack links that the member has opened since, and that a request uses.
+      this.update(this.list.member?.(event.member.name) ?? event.member)
+    } else if (event.type === 'fail' || event.type === 'leave') {
       this.node?.absent(event.member.name, event.type === 'fail')
     }
   }
