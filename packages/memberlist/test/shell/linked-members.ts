@@ -42,8 +42,11 @@ export async function link(from, { list }) {
 export function hold({ list }) {
   const { callbacks } = list.internal.unfinished
   Object.defineProperty(callbacks, 'isPaused', { get: () => true, set() {} })
-  return () => {
+  const release = () => {
     Object.defineProperty(callbacks, 'isPaused', { value: false, writable: true })
     return callbacks.passed()
   }
+  // A member's shutdown waits for its queue.
+  onTestFinished(release)
+  return release
 }

@@ -2,6 +2,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { globalClock } from '../../src/clock.ts'
 import { CallbackQueue } from '../../src/shell/events/callback-queue.ts'
 import { ReplyOrder } from '../../src/shell/requests/reply-order.ts'
 import { codeOf, hold, link, linkedMember, patient } from './linked-members.ts'
@@ -15,12 +16,12 @@ async function until(holds) {
 }
 
 describe('the order on a link', () => {
-  async function pair() {
+  async function pair(rowMs = 2_500) {
     const [client, server] = [await linkedMember('client'), await linkedMember('server')]
     await link(client, server)
     const seen = []
     const row = () => {
-      client.compute(2_500)
+      client.compute(rowMs)
       seen.push('row')
     }
     client.list.on('message', row)
@@ -90,35 +91,70 @@ describe('the order on a link', () => {
       ...patient,
       signal: controller.signal,
     })
-    await until(() => client.list.internal.unfinished.callbacks.added === 2)
+    await until(() => client.list.internal.links.replies.isWaiting)
     controller.abort()
     expect(await codeOf(call)).toBe('ERR_ABORTED')
+  })
+
+  it('lets the caller continue before a message that follows its reply', async () => {
+    const { client, server, seen, send } = await pair(0)
+    server.links.handle('rows', () => void send.sendReliable())
+    const release = hold(client)
+    const call = client.links.request('server', 'rows', '', patient).then(() => seen.push('reply'))
+    await until(() => client.list.internal.links.replies.isWaiting)
+    void send.sendReliable()
+    await until(() => client.list.internal.unfinished.callbacks.added === 2)
+    await Promise.all([release(), call])
+    expect(seen).toEqual(['row', 'reply', 'row'])
+  })
+
+  it.each(['request', 'ask'])('limits the wait of %s to its timeout', async (way) => {
+    const { client } = await pair()
+    const inOrder = vi.spyOn(client.list.internal.links.replies, 'inOrder')
+    if (way === 'ask') await client.links.ask('server', 'nothing', content, 54_321)
+    else await codeOf(client.links.request('server', 'nothing', '', { timeoutMs: 54_321 }))
+    expect(inOrder).toHaveBeenCalledWith('server', 54_321, expect.any(Function))
+  })
+
+  it('hands over a waiting reply before a shutdown ends', async () => {
+    const { client, server, seen, send } = await pair()
+    server.links.handle('rows', () => void send.sendReliable())
+    const release = hold(client)
+    void client.links.request('server', 'rows', '', patient).then(() => seen.push('reply'))
+    await until(() => client.list.internal.links.replies.isWaiting)
+    const stopped = client.list.shutdown().then(() => seen.at(-1))
+    await client.list.internal.links.lastStep
+    await client.list.node.close()
+    await turn()
+    await release()
+    expect(await stopped).toBe('reply')
   })
 })
 
 describe('ReplyOrder', () => {
   /** Each call takes a whole slice, so the queue pauses after it. */
   function setUp() {
-    const time = { ms: 0, now: () => time.ms }
-    const queue = new CallbackQueue(time)
-    const order = new ReplyOrder(queue)
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+    onTestFinished(() => vi.useRealTimers())
+    const queue = new CallbackQueue(globalClock)
+    const order = new ReplyOrder(queue, globalClock)
     const seen = []
     const arrive = (kind, peer = 'a') => {
       queue.add(() => {
-        time.ms += 10
+        vi.advanceTimersByTime(10)
         seen.push(kind)
         return false
       })
       order.queued(peer, kind)
     }
-    const request = (name = 'reply') => order.inOrder('a', () => seen.push(name))
-    return { time, queue, order, seen, arrive, request }
+    const request = (name = 'reply', timeoutMs = 100_000) =>
+      order.inOrder('a', timeoutMs, () => seen.push(name))
+    return { queue, order, seen, arrive, request }
   }
   const value = { outcome: 'value', ...content }
 
   it.each([
     ['a lost connection', 'a', { outcome: 'lost' }, ['message', 'reply']],
-    ['a timeout', 'a', { outcome: 'late' }, ['reply', 'message']],
     ["a reply behind another peer's message", 'b', value, ['reply', 'message']],
   ])('orders %s', async (_, sender, result, expected) => {
     const { queue, seen, arrive, request } = setUp()
@@ -128,23 +164,62 @@ describe('ReplyOrder', () => {
     expect(seen).toEqual(expected)
   })
 
+  it('reports a timeout at once', () => {
+    const { seen, arrive, request } = setUp()
+    const reply = request('late', 100)
+    arrive('message')
+    vi.advanceTimersByTime(100)
+    reply({ outcome: 'late' })
+    expect(seen).toEqual(['late'])
+  })
+
+  it.each([
+    ['message', 'before', 25, 3],
+    ['request', 'before', 25, 3],
+    ['message', 'after', 25, 3],
+    ['request', 'after', 25, 3],
+    ['request', 'before', 5_000, 50],
+    ['message', 'before', 5_000, 60],
+    ['request', 'after', 5_000, 60],
+  ])(
+    'if 60 %ss of 10 ms arrive %s our request, with a timeout of %i ms, waits for %i',
+    async (kind, when, timeoutMs, count) => {
+      const { queue, seen, arrive, request } = setUp()
+      if (when === 'before') times(60, () => arrive(kind))
+      const reply = request('reply', timeoutMs)
+      if (when === 'after') times(60, () => arrive(kind))
+      reply(value)
+      await queue.passed()
+      expect(seen.indexOf('reply')).toBe(count)
+    },
+  )
+
+  it("does not wait for other peers' calls that arrived after those of its own peer", async () => {
+    const { queue, seen, arrive, request } = setUp()
+    arrive('message')
+    arrive('request', 'b')
+    request()(value)
+    await queue.passed()
+    expect(seen).toEqual(['message', 'reply', 'request'])
+  })
+
   it.each([
     [499, ['request', 'reply']],
     [500, ['reply', 'request']],
   ])('after a request has waited for %i ms, gives %j', async (waitedMs, expected) => {
-    const { time, queue, seen, arrive, request } = setUp()
+    const { queue, seen, arrive, request } = setUp()
     arrive('request')
-    time.ms += waitedMs
+    vi.advanceTimersByTime(waitedMs)
     request()(value)
     await queue.passed()
     expect(seen).toEqual(expected)
   })
 
   it('keeps a reply behind slow requests that arrived after its own was sent', async () => {
-    const { time, queue, seen, arrive, request } = setUp()
+    const { queue, seen, arrive, request } = setUp()
     const reply = request()
     arrive('request')
-    time.ms += 60_000
+    vi.advanceTimersByTime(60_000)
     reply(value)
     await queue.passed()
     expect(seen).toEqual(['request', 'reply'])
@@ -170,12 +245,32 @@ describe('ReplyOrder', () => {
     expect(seen).toEqual(['message', 'reply', 'message'])
   })
 
-  it("counts a waiting reply's data towards the limit of the queue", async () => {
+  const large = { ...value, data: { length: 16 * 1024 * 1024 } }
+
+  it('lets the queue pause while a large reply waits', async () => {
     const { seen, arrive, request } = setUp()
     times(3, () => arrive('message'))
-    request()({ ...value, data: { length: 16 * 1024 * 1024 } })
+    request()(large)
     await turn()
-    expect(seen).toHaveLength(4)
+    expect(seen).toEqual(['message'])
+  })
+
+  it('keeps at most 64 MiB of replies waiting at a time', async () => {
+    const { queue, seen, arrive, request } = setUp()
+    for (let round = 0; round < 2; round++) {
+      arrive('message')
+      times(4, (index) => request(index)(large))
+      await queue.passed()
+      expect(seen.splice(0)).toEqual([3, 'message', 0, 1, 2])
+    }
+  })
+
+  it('leaves no record of a wait in the queue', async () => {
+    const { queue, arrive, request } = setUp()
+    arrive('message')
+    request()(value)
+    await queue.passed()
+    expect(queue.waiters.size).toBe(0)
   })
 
   it('forgets the peers whose calls have all started', async () => {

@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '../../clock.ts'
+import { type Clock, realTimers, systemClock } from '../../clock.ts'
 import { Queue } from '../../queue.ts'
 
 /** How long callbacks run before the event loop gets a turn: at least, and at most. */
@@ -48,6 +48,8 @@ export class CallbackQueue {
   added = 0
   private readonly clock: Pick<Clock, 'now'>
   private readonly tasks = new Queue<QueuedTask>()
+  /** Resolves the calls of `after`, by the number of the task that they wait for. */
+  private readonly waiters = new Map<number, (() => void)[]>()
   private bytes = 0
   private leftMs = SLICE_MS
   private countedAt = 0
@@ -70,10 +72,10 @@ export class CallbackQueue {
     return this.added - this.tasks.size
   }
 
-  /** How long the oldest task has been waiting. */
-  get waitedMs(): number {
+  /** How long the oldest task has been waiting, or undefined if no task is waiting. */
+  get waitedMs(): number | undefined {
     const { first } = this.tasks
-    return first === undefined ? 0 : this.clock.now() - first.addedAt
+    return first === undefined ? undefined : this.clock.now() - first.addedAt
   }
 
   /** Queues a task that keeps `dataBytes` in memory. It runs in a microtask at the earliest. */
@@ -107,6 +109,16 @@ export class CallbackQueue {
     )
   }
 
+  /**
+   * Resolves right after the waiting task with this number has run. The next task does not start
+   * until the code that awaits the promise has continued.
+   */
+  after(task: number): Promise<void> {
+    const waiters = this.waiters.get(task) ?? []
+    this.waiters.set(task, waiters)
+    return new Promise((resolve) => waiters.push(resolve))
+  }
+
   private start(): void {
     if (this.isRunning) return
     this.isRunning = true
@@ -123,7 +135,16 @@ export class CallbackQueue {
       const task = this.tasks.shift()
       if (task === undefined) break
       this.bytes -= task.bytes
-      if (task.run()) {
+      const isAsync = task.run()
+      const waiters = this.waiters.get(this.started)
+      if (waiters !== undefined) {
+        this.waiters.delete(this.started)
+        for (const resolve of waiters) resolve()
+        // A tick that a microtask requests runs after all microtasks, however long their chains are.
+        realTimers.queueMicrotask(() => realTimers.nextTick(this.proceed))
+        return
+      }
+      if (isAsync) {
         void Promise.resolve().then(this.proceed)
         return
       }

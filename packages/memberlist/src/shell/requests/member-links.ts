@@ -159,7 +159,7 @@ export class MemberLinks implements AsyncDisposable {
         reject(aborted())
       }
       if (signal) unwatch = onAbort(signal, abort)
-      const settle = this.shared.replies.inOrder(member, resolve)
+      const settle = this.shared.replies.inOrder(member, timeoutMs, resolve)
       const request = { handler: name, key: undefined, timeoutMs, form: RAW, data: bytes, settle }
       const cancel = this.shared.request(member, request)
       if (cancel === undefined) reject(requestError(member, name, { outcome: 'overload' }))
@@ -213,7 +213,7 @@ export class MemberLinks implements AsyncDisposable {
         form,
         data,
         // A store's replication does not wait for the application's callbacks.
-        settle: isReserved(name) ? settle : this.shared.replies.inOrder(member, settle),
+        settle: isReserved(name) ? settle : this.shared.replies.inOrder(member, timeoutMs, settle),
       })
       if (cancel === undefined) resolve(undefined)
     })

@@ -59,7 +59,7 @@ export class SharedLinks {
     this.list = list
     this.name = list.local.name
     this.unfinished = list.internal.unfinished ?? new UnfinishedWork(systemClock)
-    this.replies = new ReplyOrder(this.unfinished.callbacks)
+    this.replies = new ReplyOrder(this.unfinished.callbacks, systemClock)
     this.own = new OwnRequests(this.name, this.serve)
   }
 
@@ -112,9 +112,11 @@ export class SharedLinks {
   }
 
   /** Closes the links for all users, and fails their unfinished work. */
-  shutdown(): Promise<void> {
+  async shutdown(): Promise<void> {
     this.users = []
-    return this.inTurn(() => this.closePort())
+    await this.inTurn(() => this.closePort())
+    // The process may exit next, so the results that wait in the queue must reach their callers first.
+    if (this.replies.isWaiting) await this.unfinished.callbacks.passed()
   }
 
   /** Like `LinkNode.request`, but the recipient may be this member. */
