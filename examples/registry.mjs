@@ -57,7 +57,8 @@ async function startBackend(name, gatewayAddress) {
 
   async function drain() {
     // The gateway stops choosing this backend, which serves the requests that are on their way.
-    await list.updateMeta(JSON.stringify({ ...offer, draining: true }))
+    const draining = JSON.stringify({ ...offer, draining: true })
+    await list.updateMeta(draining).catch((error) => console.warn(error.message))
     await server.close()
     await list.close()
   }

@@ -110,7 +110,7 @@ export class Core {
   readonly checkedVerdicts = new Set<number>()
   readonly recentReturns = new RecentReturns(this)
   readonly sync = new Sync(this)
-  readonly ownGossip = new OwnGossip(this)
+  readonly ownGossip = new OwnGossip()
   readonly ackHandlers: AckHandlers
   readonly builder: PacketBuilder
   /** Scratch space for the next message that is queued. */

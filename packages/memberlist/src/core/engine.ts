@@ -328,13 +328,14 @@ export class Engine {
   }
 
   /**
-   * Calls `finished` once the latest change of our metadata, or newer ones, have been gossiped the
-   * full number of times. The caller has to end the wait with the function that is returned.
+   * Calls `finished` once the change that was just made to our metadata has gone out, as
+   * `OwnGossip` defines it. The caller has to end the wait with the function that is returned.
    */
   awaitMeta(finished: () => void): () => void {
+    if (this.core.nameHolder === undefined) return this.core.ownGossip.wait(finished)
     // While another process holds our name, we gossip nothing about ourselves.
-    if (this.core.nameHolder !== undefined) finished()
-    return this.core.ownGossip.wait(finished)
+    finished()
+    return () => undefined
   }
 
   /** Changes our advertised address and gossips it with the next incarnation. */

@@ -415,8 +415,9 @@ export class Memberlist implements AsyncDisposable {
 
   /**
    * Replaces this member's metadata, which the others see as an `update` event. Resolves when this
-   * member has finished gossiping the change or a newer one, or at once if it is alone. A string is
-   * encoded as UTF-8. Go: `UpdateNode`.
+   * member has finished gossiping the change, or when it is alone. If a later call replaces the
+   * value, it resolves once either value has been sent. A string is encoded as UTF-8. Go:
+   * `UpdateNode`.
    * @example
    * ```ts
    * await list.updateMeta('role=primary')

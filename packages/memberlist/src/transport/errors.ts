@@ -1,4 +1,5 @@
 import { MemberlistError } from '../errors.ts'
+import { onAbort } from '../on-abort.ts'
 import { canonicalHost, endpointText } from './address.ts'
 import { localFailure } from './local-failure.ts'
 import type { Endpoint } from './transport.ts'
@@ -28,16 +29,16 @@ export async function untilAborted<Result>(
   doing: string,
 ): Promise<Result> {
   if (signal === undefined) return await begun
-  let aborted = (): void => undefined
+  let unwatch: (() => void) | undefined
   const given = new Promise<never>((_resolve, reject) => {
-    aborted = () => reject(abortedError(signal, doing))
+    const aborted = (): void => reject(abortedError(signal, doing))
     if (signal.aborted) aborted()
-    else signal.addEventListener('abort', aborted)
+    else unwatch = onAbort(signal, aborted)
   })
   try {
     return await Promise.race([given, begun])
   } finally {
-    signal.removeEventListener('abort', aborted)
+    unwatch?.()
   }
 }
 

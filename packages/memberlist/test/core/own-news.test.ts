@@ -43,8 +43,11 @@ const directPackets = (node: WorldNode) =>
     return isState && first.node === node.name && more.length === 0
   })
 
-const update = (node: WorldNode, world: World, meta: string) =>
+/** Changes the metadata, and lets the turn of the event loop end. */
+function update(node: WorldNode, world: World, meta: string): void {
   node.engine.updateMeta(world.now, Buffer.from(meta))
+  world.run(0)
+}
 
 describe('a change of metadata', () => {
   it('goes to every other member at once, as an ordinary alive message', () => {
@@ -87,6 +90,15 @@ describe('a change of metadata', () => {
 })
 
 describe('a series of changes', () => {
+  it('shares one round within a turn of the event loop', () => {
+    const { me, world } = among(8)
+    me.engine.updateMeta(world.now, Buffer.from('first'))
+    update(me, world, 'second')
+    const messages = me.said()
+    expect(messages).toHaveLength(8)
+    for (const each of messages) expect(each).toMatchObject({ meta: 'second' })
+  })
+
   it('goes out at once five times', () => {
     const { me, world } = among(39)
     for (let load = 0; load < 9; load++) update(me, world, `load=${load}`)
@@ -129,10 +141,44 @@ describe('a series of changes', () => {
     for (let load = 0; load < 9; load++) update(me, world, `load=${load}`)
     me.sent()
     me.engine.leave(world.now, () => undefined)
-    const messages = me.said()
+    const messages = me.said().filter(({ type }) => type !== 'ping')
     expect(messages).toHaveLength(39)
     for (const each of messages)
       expect(each).toMatchObject({ type: 'dead', node: 'me', from: 'me' })
+  })
+})
+
+describe('a leave', () => {
+  function leaving(members: number) {
+    const world = new World(1)
+    const nodes = world.cluster(names(members))
+    world.run(5_000)
+    const since = world.now
+    const result = { tookMs: Number.POSITIVE_INFINITY }
+    const leave = () => nodes[0].engine.leave(world.now, () => (result.tookMs = world.now - since))
+    return { world, nodes, leave, result }
+  }
+
+  it('is finished after one round trip if enough members confirm it', () => {
+    const { world, leave, result } = leaving(9)
+    leave()
+    world.run(1_000)
+    expect(result.tookMs).toBeLessThanOrEqual(6)
+  })
+
+  it('is gossiped on if no member confirms it', () => {
+    const { world, nodes, leave, result } = leaving(9)
+    world.partition(nodes.slice(0, 1), nodes.slice(1))
+    leave()
+    world.run(1_000)
+    expect(result.tookMs).toBeGreaterThan(6)
+    expect(result.tookMs).toBeLessThanOrEqual(400)
+  })
+
+  it('asks only as many members to confirm as gossip would reach', () => {
+    const { me, world } = among(39)
+    me.engine.leave(world.now, () => undefined)
+    expect(me.said().filter(({ type }) => type === 'ping')).toHaveLength(8)
   })
 })
 
@@ -258,8 +304,9 @@ describe('a newcomer', () => {
     const { world, seed, newcomer } = withNewcomer('m3')
     newcomer.join(seed.address)
     world.runUntil(() => newcomer.engine.isCheckingName, 100, 1)
+    newcomer.sent()
     newcomer.engine.leave(world.now, () => undefined)
-    expect(directPackets(newcomer)).toEqual([])
+    expect(newcomer.sent()).toEqual([])
   })
 })
 

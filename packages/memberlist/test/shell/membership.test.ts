@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import type { Memberlist, MemberlistEvent } from '../../src/index.ts'
 import { timeoutError, unreachableError } from '../../src/transport/errors.ts'
@@ -238,6 +239,24 @@ describe('updateMeta()', () => {
       lists.every((list) => text(list.member('b')?.meta ?? bytes('')) === 'role=db'),
     )
     expect(lists[1].local.incarnation).toBeGreaterThan(incarnation)
+  })
+
+  it('resolves when the last other member leaves meanwhile', async () => {
+    await using cluster = new VirtualCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'])
+    const told = a.updateMeta('draining')
+    await cluster.finish(b.close())
+    await expect(cluster.finish(told)).resolves.toBeUndefined()
+  })
+
+  it('adds one listener to a signal that many calls share', async () => {
+    await using cluster = new VirtualCluster()
+    const [a] = await cluster.startAll(['a', 'b'])
+    const { signal } = new AbortController()
+    const calls = Array.from({ length: 20 }, (_, load) => a.updateMeta(`${load}`, { signal }))
+    expect(getEventListeners(signal, 'abort')).toHaveLength(1)
+    await cluster.finish(Promise.all(calls))
+    expect(getEventListeners(signal, 'abort')).toHaveLength(0)
   })
 
   it('takes effect at once if the member is alone', async () => {

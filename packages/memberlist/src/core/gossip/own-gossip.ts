@@ -1,53 +1,54 @@
 import type { BroadcastOutcome } from './queue.ts'
 
-/** The part of `Core` that `OwnGossip` needs. */
-interface Cluster {
-  readonly transmitLimit: number
-  readonly hasLivePeers: boolean
-  readonly leaving: boolean
-}
-
-interface Waiter {
-  /** The value of `OwnGossip.transmits` when the change was queued. */
-  readonly since: number
-  readonly finished: () => void
-}
+type Finished = () => void
 
 /**
- * Reports when a change of our metadata has been gossiped. A newer alive message of ours replaces
- * the queued one, as after another change or a refutation. The transmissions of the newer message
- * then count for the older change too, so a steady series of changes still lets each one finish.
+ * Reports when a change of our metadata has gone out. Normally that is when gossip has sent it the
+ * full number of times. A newer change or a refutation can replace the queued message first. The
+ * change then counts as gone out once either message has been sent, so that a steady series of
+ * changes still lets each one finish.
  */
 export class OwnGossip {
-  private readonly core: Cluster
-  /** The changes that are still being gossiped, oldest first. */
-  private readonly waiters = new Set<Waiter>()
-  /** The transmissions of all our alive messages that have left the gossip queue. */
-  private transmits = 0
-
-  constructor(core: Cluster) {
-    this.core = core
-  }
+  /** The callback for the alive message that is queued now. */
+  private latest: Finished | undefined
+  /** The callbacks for the changes that were replaced before they were ever sent. */
+  private readonly unsent = new Set<Finished>()
+  /** Whether a direct round has gone out since the change that `latest` waits for. */
+  private isSentDirectly = false
 
   /**
    * Waits for the alive message that was just queued.
    * @returns a function that ends the wait
    */
-  wait(finished: () => void): () => void {
-    const waiter = { since: this.transmits, finished }
-    this.waiters.add(waiter)
-    return () => void this.waiters.delete(waiter)
+  wait(finished: Finished): () => void {
+    this.latest = finished
+    this.isSentDirectly = false
+    return () => {
+      if (this.latest === finished) this.latest = undefined
+      this.unsent.delete(finished)
+    }
   }
 
   /** Called when an alive message of ours leaves the gossip queue. */
   readonly dequeued = (outcome: BroadcastOutcome, transmits: number): void => {
-    const { transmitLimit, hasLivePeers, leaving } = this.core
-    this.transmits += transmits
-    const goesOn = outcome === 'replaced' && hasLivePeers && !leaving
-    for (const waiter of this.waiters) {
-      if (goesOn && this.transmits - waiter.since < transmitLimit) return
-      this.waiters.delete(waiter)
-      waiter.finished()
-    }
+    if (outcome !== 'replaced' || transmits > 0 || this.isSentDirectly) this.finishAll()
+    else if (this.latest !== undefined) this.unsent.add(this.latest)
+    this.latest = undefined
+  }
+
+  sentDirectly(): void {
+    this.isSentDirectly = true
+    this.finishUnsent()
+  }
+
+  finishAll(): void {
+    this.finishUnsent()
+    this.latest?.()
+    this.latest = undefined
+  }
+
+  private finishUnsent(): void {
+    for (const finished of this.unsent) finished()
+    this.unsent.clear()
   }
 }

@@ -3,7 +3,8 @@ import type { OwnName } from '../admission/own-name.ts'
 import type { Core } from '../core.ts'
 import type { Address } from '../packets/source.ts'
 import { Echo } from '../probe/echo.ts'
-import { pickRecipients, sendState } from './direct.ts'
+import { AwaitedAck } from '../probe/ping.ts'
+import { pickRecipients, sendState, sendStateAndPing } from './direct.ts'
 
 /**
  * How long a newcomer waits after the seed's reply. In that time the seed decides on the newcomer,
@@ -60,15 +61,31 @@ export class OwnNews {
     this.setTimer(JOIN_DELAY_MS)
   }
 
+  /** The timer lets several changes in one turn of the event loop share a round. */
   changed(): void {
+    if (!this.sendsRounds) return
     this.isPending = true
-    this.sendPending()
+    this.setTimer(0)
   }
 
-  /** Sends the leave at once. A member leaves only once, so no rate limit is needed. */
+  /**
+   * Sends the leave at once. A member leaves only once, so no rate limit is needed.
+   *
+   * The caller waits until the leave has been sent `transmitLimit` times. So that many members also
+   * get a ping, and each ack counts as a transmission. A packet without an ack does not count,
+   * because a transport may still be connecting when the member shuts down.
+   */
   left(): void {
     this.isPending = false
-    if (this.sendsRounds && !this.isNameInDoubt) this.sendRound()
+    if (!this.sendsRounds || this.isNameInDoubt) return
+    const { core } = this
+    const { self, selfRecord, membership, transmitLimit } = core
+    const recipients = pickRecipients(core)
+    for (const to of recipients.splice(0, transmitLimit)) {
+      const ack = new AwaitedAck(core, () => membership.noteSent(selfRecord.name, transmitLimit))
+      sendStateAndPing(core, self, to, ack.sequence)
+    }
+    sendState(core, self, recipients)
   }
 
   timerFired(): void {
@@ -82,7 +99,8 @@ export class OwnNews {
   /** Sends the pending round if it may go now. The engine calls this after packets and timers. */
   sendPending(): void {
     if (!this.isPending || this.isTimerSet) return
-    const { isAccepted, settings, now } = this.core
+    const { core } = this
+    const { isAccepted, settings, now } = core
     if ((this.isNewcomer && !isAccepted) || this.isNameInDoubt) return
     if (!this.sendsRounds) {
       this.isPending = false
@@ -96,7 +114,8 @@ export class OwnNews {
     }
     this.isPending = false
     this.paidUntil = Math.max(this.paidUntil, now) + roundMs
-    this.sendRound()
+    sendState(core, core.self, pickRecipients(core))
+    core.ownGossip.sentDirectly()
   }
 
   /** A member whose settings turn gossip off stays silent, and Go's rules have no rounds. */
@@ -119,9 +138,5 @@ export class OwnNews {
   private setTimer(delayMs: number): void {
     if (!this.isTimerSet) this.core.effects.setTimer(NEWS, delayMs)
     this.isTimerSet = true
-  }
-
-  private sendRound(): void {
-    sendState(this.core, this.core.self, pickRecipients(this.core))
   }
 }

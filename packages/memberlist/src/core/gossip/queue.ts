@@ -91,6 +91,15 @@ export class TransmitLimitedQueue {
     if (broadcast !== undefined) broadcast.savedTransmits += transmits
   }
 
+  /** Counts one transmission of a queued message that was sent in a packet of its own. */
+  noteSent(subject: Name | string, limit: number): void {
+    const broadcast = this.all.get(subject)
+    if (broadcast === undefined) return
+    const tier = this.tiers[broadcast.transmits]
+    removeAt(tier, placeOf(tier, broadcast))
+    this.countTransmits(broadcast, 1, limit)
+  }
+
   /**
    * Adds as many broadcasts to a packet as fit, while leaving `keep` bytes free. Each added
    * broadcast counts as transmitted, and leaves the queue after `limit` transmissions.

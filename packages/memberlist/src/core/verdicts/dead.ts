@@ -52,6 +52,8 @@ export function declareDead(
   members.setIncarnation(slot, incarnation)
   const left = from.equals(name.bytes)
   members.setState(slot, left ? LEFT : DEAD, core.now)
+  // A change of our metadata needs no more gossip once we have left, or no member remains to hear it.
+  if (slot === core.self || !core.hasLivePeers) core.ownGossip.finishAll()
   if (left) {
     core.sync.memberIsBackOrLeft(record)
     core.effects.emit({ type: 'leave', member: core.known(slot) })
