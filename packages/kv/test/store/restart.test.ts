@@ -17,7 +17,7 @@ test('A large store lets other work run while it fills its hash tree, and opens 
   await store.close()
 
   let pauses = 0
-  const defer = (task) => {
+  const defer = (task: () => void) => {
     pauses++
     setImmediate(task)
   }

@@ -136,7 +136,7 @@ function checkEntry(
   try {
     return checkMapWrite(agent, key, value, usedMaps)
   } catch (error) {
-    return Promise.reject(error)
+    return Promise.reject(error instanceof Error ? error : new Error(String(error)))
   }
 }
 
