@@ -6,6 +6,8 @@ import type { Change } from '../store.ts'
 const CHANGE_BYTES = 640
 /** The estimated memory of a change's place in one backlog. */
 const PLACE_BYTES = 64
+/** The backlogs may use at most this part of the heap, so that they cannot exhaust a small one. */
+const SHARE_OF_HEAP = 1 / 16
 /** Making room sorts all backlogs, so it frees enough for many further changes. */
 const SHARE_AFTER_TRIM = 0.75
 
@@ -33,13 +35,18 @@ export class Backlog {
 }
 
 /**
- * Holds the backlogs of all watchers of a store within `kvLimits.changeBytes`. A change that several
+ * Holds the backlogs of all watchers of a store within one memory limit. A change that several
  * watchers wait for is kept once.
  */
 export class Backlogs {
   /** The estimated memory of all backlogs. */
   bytes = 0
+  private readonly maxBytes: number
   private readonly nonEmpty = new Set<Backlog>()
+
+  constructor(heapBytes: number) {
+    this.maxBytes = Math.min(kvLimits.changeBytes, SHARE_OF_HEAP * heapBytes)
+  }
 
   push(backlog: Backlog, kept: KeptChange): void {
     backlog.changes.push(kept)
@@ -66,9 +73,9 @@ export class Backlogs {
    * stalled watcher of busy keys does not cost a watcher of quiet keys its place.
    */
   trim(): void {
-    if (this.bytes <= kvLimits.changeBytes) return
+    if (this.bytes <= this.maxBytes) return
     for (const backlog of [...this.nonEmpty].sort((one, other) => sizeOf(other) - sizeOf(one))) {
-      if (this.bytes <= SHARE_AFTER_TRIM * kvLimits.changeBytes) return
+      if (this.bytes <= SHARE_AFTER_TRIM * this.maxBytes) return
       backlog.evict()
     }
   }

@@ -1,3 +1,4 @@
+import { heapLimit } from '@hearsay/memberlist/internal'
 import { kvLimits } from '../limits.ts'
 import type { Entry } from '../store.ts'
 import { Backlogs, type KeptChange, type KeyChange } from './backlogs.ts'
@@ -27,7 +28,7 @@ export interface LazyPut {
  */
 export class ChangeLog {
   readonly subscriptions = new Subscriptions(this)
-  readonly backlogs = new Backlogs()
+  readonly backlogs: Backlogs
   /**
    * The id of this store instance, which is part of each cursor. A cursor from another store, or
    * from before a restart, is not valid here.
@@ -41,8 +42,9 @@ export class ChangeLog {
   /** The change that is being dropped, once a watcher has asked to keep it. */
   private leaving: KeptChange | undefined
 
-  constructor(instanceId: string) {
+  constructor(instanceId: string, heapBytes = heapLimit()) {
     this.instanceId = instanceId
+    this.backlogs = new Backlogs(heapBytes)
   }
 
   /** The number of the oldest change that can still be read. */

@@ -122,6 +122,19 @@ describe('store.watch()', () => {
     expect((await take(store.watch({ since: changes[0].cursor }), 1)).map(brief)).toEqual(['reset'])
   })
 
+  it('counts a lost place in `watcherResets`, but not a snapshot that was asked for', {
+    tags: 'slow',
+  }, async () => {
+    await using store = await openNativeStore()
+    const watch = store.watch({ since: '0' })
+    await take(watch, 1)
+    expect(store.stats().watcherResets).toBe(0)
+    await store.put('a', bytes('v'))
+    await fillLog(store)
+    await take(watch, 1)
+    expect(store.stats().watcherResets).toBe(1)
+  })
+
   it('resumes from the end of a snapshot during which many other keys were written', {
     tags: 'slow',
   }, async () => {

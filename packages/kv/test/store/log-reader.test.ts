@@ -1,0 +1,130 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { kvLimits } from '../../src/limits.ts'
+import { ChangeLog } from '../../src/watching/change-log.ts'
+import { LogReader } from '../../src/watching/log-reader.ts'
+
+const CHANGES = 4
+const BYTES = 100_000
+const usualLimits = { ...kvLimits }
+
+beforeEach(() => void Object.assign(kvLimits, { changes: CHANGES, changeBytes: BYTES }))
+afterEach(() => void Object.assign(kvLimits, usualLimits))
+
+function setUp(heapBytes) {
+  const log = new ChangeLog('a', heapBytes)
+  const put = (key, bytes = 0, times = 1) => {
+    for (let turn = 0; turn < times; turn++) {
+      log.append({ type: 'put', key, version: 'v', origin: 'o', value: new Uint8Array(bytes) })
+    }
+  }
+  return {
+    log,
+    put,
+    follow: (key, place = log.end) => new LogReader(log, { key }, place, () => undefined),
+    /** Writes another key until all earlier changes have left the log. */
+    fillLog: () => put('other', 0, CHANGES),
+  }
+}
+
+const hasPlace = (reader) => reader.place !== undefined
+
+describe('a LogReader whose unread changes leave the log', () => {
+  it.each([
+    [CHANGES, true],
+    [CHANGES + 1, false],
+  ])('with %d unread changes, keeps its place: %s', (count, isKept) => {
+    const { put, follow, fillLog } = setUp()
+    const reader = follow('k')
+    put('k')
+    fillLog()
+    put('k', 0, count - 1)
+    fillLog()
+    expect(hasPlace(reader)).toBe(isKept)
+  })
+
+  it('loses its place once its backlog and its part of the log together exceed the byte limit', () => {
+    const { put, follow, fillLog } = setUp()
+    const reader = follow('k')
+    put('k', 0.3 * BYTES)
+    fillLog()
+    put('k', 0.4 * BYTES, 2)
+    put('other', 0, CHANGES - 1)
+    expect(hasPlace(reader)).toBe(false)
+  })
+
+  it('counts the bytes of the changes between its cursor and its creation', () => {
+    const { put, follow } = setUp()
+    put('k', 0.4 * BYTES, 2)
+    const reader = follow('k', 0)
+    put('k', 0.4 * BYTES)
+    expect(hasPlace(reader)).toBe(false)
+  })
+
+  it('does not count the bytes of changes that it has read', () => {
+    const { put, follow, fillLog } = setUp()
+    const reader = follow('k')
+    for (let turn = 0; turn < 3; turn++) {
+      put('k', 0.6 * BYTES)
+      fillLog()
+      expect(reader.next()?.key).toBe('k')
+    }
+  })
+
+  it('gets a change from before its creation if it has resumed from a cursor', () => {
+    const { put, follow, fillLog } = setUp()
+    put('k')
+    const reader = follow('k', 0)
+    fillLog()
+    expect(reader.next()?.cursor).toBe('a-1')
+  })
+
+  it('does not get a change again that only another reader of its key has left unread', () => {
+    const { put, follow, fillLog } = setUp()
+    const [, quick] = [follow('k'), follow('k')]
+    put('k')
+    quick.next()
+    fillLog()
+    expect(quick.next()).toBeUndefined()
+  })
+
+  it('has a cursor that does not pass over its backlog', () => {
+    const { put, follow, fillLog } = setUp()
+    const reader = follow('k')
+    put('k')
+    fillLog()
+    expect(reader.cursor).toBe('a-0')
+  })
+
+  it('frees its backlog when it closes', () => {
+    const { log, put, follow, fillLog } = setUp()
+    const reader = follow('k')
+    put('k')
+    fillLog()
+    reader.close()
+    expect(log.backlogs.bytes).toBe(0)
+  })
+})
+
+describe('the backlogs of all readers', () => {
+  /** Gives each reader one unread change of this size. Returns which readers keep their place. */
+  function placesAfter(sizes, heapBytes) {
+    const { put, follow, fillLog } = setUp(heapBytes)
+    const readers = sizes.map((_, index) => follow(`k${index}`))
+    for (const [index, bytes] of sizes.entries()) put(`k${index}`, bytes)
+    fillLog()
+    return readers.map(hasPlace)
+  }
+
+  it('may fill their limit', () => {
+    expect(placesAfter([0.5 * BYTES, 0.45 * BYTES])).toEqual([true, true])
+  })
+
+  it('are evicted, largest first, until a quarter of their limit is free', () => {
+    const sizes = [0.2, 0.24, 0.18, 0.22, 0.19].map((share) => share * BYTES)
+    expect(placesAfter(sizes)).toEqual([true, false, true, false, true])
+  })
+
+  it('take at most a sixteenth of a small heap', () => {
+    expect(placesAfter([3_000, 7_000], 16 * 10_000)).toEqual([true, false])
+  })
+})
