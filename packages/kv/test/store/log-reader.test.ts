@@ -87,6 +87,47 @@ describe('a LogReader whose unread changes leave the log', () => {
     expect(quick.next()).toBeUndefined()
   })
 
+  it('gets no change of another key from before its creation', () => {
+    const { put, follow } = setUp()
+    put('other')
+    put('k')
+    expect(follow('k', 0).next()?.key).toBe('k')
+  })
+
+  it('gets its change although an earlier change of its key has left the log', () => {
+    const { put, follow } = setUp()
+    put('k')
+    const reader = follow('k')
+    put('k')
+    put('other', 0, CHANGES - 1)
+    expect(reader.next()?.cursor).toBe('a-2')
+  })
+
+  it('gets its change although a later reader of its key does not need it', () => {
+    const { put, follow, fillLog } = setUp()
+    const reader = follow('k')
+    put('k')
+    follow('k')
+    fillLog()
+    expect(reader.next()?.cursor).toBe('a-1')
+  })
+
+  it('gets all its changes although another reader of its key has no place', () => {
+    const { log, put, follow, fillLog } = setUp()
+    const reader = follow('k')
+    new LogReader(log, { key: 'k' }, undefined, () => undefined)
+    put('k', 0, 2)
+    fillLog()
+    expect([reader.next()?.cursor, reader.next()?.cursor]).toEqual(['a-1', 'a-2'])
+  })
+
+  it('has no cursor to resume from once it has lost its place', () => {
+    const { log, put, follow } = setUp()
+    const reader = follow('k')
+    put('k', 0, CHANGES + 1)
+    expect(log.place(reader.cursor)).toBeUndefined()
+  })
+
   it('has a cursor that does not pass over its backlog', () => {
     const { put, follow, fillLog } = setUp()
     const reader = follow('k')
@@ -102,7 +143,27 @@ describe('a LogReader whose unread changes leave the log', () => {
     fillLog()
     reader.close()
     expect(log.backlogs.bytes).toBe(0)
+    expect(log.backlogs.nonEmpty.size).toBe(0)
   })
+})
+
+it('A subscription does not visit its readers for each dropped change if they have kept up', () => {
+  const { log, put, fillLog } = setUp()
+  let visits = 0
+  log.subscriptions.add(
+    { key: 'k' },
+    {
+      get place() {
+        visits++
+        return log.end
+      },
+      wake: () => undefined,
+    },
+  )
+  put('k', 0, CHANGES)
+  visits = 0
+  fillLog()
+  expect(visits).toBe(1)
 })
 
 describe('the backlogs of all readers', () => {
@@ -122,6 +183,15 @@ describe('the backlogs of all readers', () => {
   it('are evicted, largest first, until a quarter of their limit is free', () => {
     const sizes = [0.2, 0.24, 0.18, 0.22, 0.19].map((share) => share * BYTES)
     expect(placesAfter(sizes)).toEqual([true, false, true, false, true])
+  })
+
+  it('count many empty values as larger than one small value', () => {
+    const { put, follow, fillLog } = setUp(16 * 3_000)
+    const readers = [follow('one'), follow('many')]
+    put('one', 10)
+    put('many', 0, CHANGES)
+    fillLog()
+    expect(readers.map(hasPlace)).toEqual([true, false])
   })
 
   it('take at most a sixteenth of a small heap', () => {
