@@ -18,6 +18,7 @@ export interface Subscriber {
 
 /** The part of the change log that a subscription reads. */
 interface Log {
+  readonly begin: number
   readonly end: number
   /** Returns a change that is in the log, without building it. */
   peek(number: number): { readonly key: string; readonly valueBytes: number }
@@ -33,7 +34,11 @@ export class Subscription {
   /** The size of the values in the listed changes. */
   valueBytes = 0
   private readonly log: Log
-  /** The subscription lists no change before this number. */
+  private readonly selection: Selection
+  /**
+   * The subscription lists no change before this number. A watcher that resumes from an earlier
+   * cursor searches the log as it reads, because it may close again after one change.
+   */
   private since: number
   /** No subscriber needs a change before this number, so dropping one visits no subscriber. */
   private neededFrom: number
@@ -44,8 +49,9 @@ export class Subscription {
   private numbers: number[] = []
   private first = 0
 
-  constructor(log: Log) {
+  constructor(log: Log, selection: Selection) {
     this.log = log
+    this.selection = selection
     this.since = log.end
     this.neededFrom = log.end
   }
@@ -55,26 +61,19 @@ export class Subscription {
     return this.numbers.length - this.first
   }
 
-  /** Adds a subscriber. If it resumes from an earlier place, this lists the changes since then. */
-  add(subscriber: Subscriber, selection: Selection): void {
-    const { place = this.log.end } = subscriber
+  add(subscriber: Subscriber): void {
     this.subscribers.add(subscriber)
-    this.neededFrom = Math.min(this.neededFrom, place)
-    if (place >= this.since) return
-    const earlier: number[] = []
-    for (let number = place; number < this.since; number++) {
-      const { key, valueBytes } = this.log.peek(number)
-      if (!selects(selection, key)) continue
-      earlier.push(number)
-      this.valueBytes += valueBytes
-    }
-    // The log still has a change before `since`, so it has dropped none of `numbers`.
-    this.numbers = earlier.concat(this.numbers)
-    this.since = place
+    this.neededFrom = Math.min(this.neededFrom, subscriber.place ?? this.log.end)
   }
 
-  /** Returns the number of the first matching change at or after `place`. */
+  /** Returns the number of the first matching change in the log at or after `place`. */
   next(place: number): number | undefined {
+    const start = Math.max(place, this.log.begin)
+    for (let number = start; number < this.since; number++) {
+      if (selects(this.selection, this.log.peek(number).key)) return number
+    }
+    // The search has found nothing to list, so it need not be repeated.
+    this.since = Math.min(this.since, start)
     const { numbers } = this
     let low = this.first
     let high = numbers.length
@@ -93,12 +92,30 @@ export class Subscription {
   }
 
   dropping(number: number, valueBytes: number): void {
+    if (number >= this.neededFrom) {
+      this.listFrom(number)
+      this.offerToKeep(number)
+    }
     if (number < this.since) return
-    if (number >= this.neededFrom) this.offerToKeep(number)
     this.valueBytes -= valueBytes
     if (++this.first * 2 < this.numbers.length) return
     this.numbers = this.numbers.slice(this.first)
     this.first = 0
+  }
+
+  /** Extends the list back to this number, so that it shows how far behind a subscriber is. */
+  private listFrom(start: number): void {
+    if (start >= this.since) return
+    const earlier: number[] = []
+    for (let number = start; number < this.since; number++) {
+      const { key, valueBytes } = this.log.peek(number)
+      if (!selects(this.selection, key)) continue
+      earlier.push(number)
+      this.valueBytes += valueBytes
+    }
+    // The log still has a change before `since`, so it has dropped none of `numbers`.
+    this.numbers = earlier.concat(this.numbers)
+    this.since = start
   }
 
   private offerToKeep(number: number): void {
@@ -128,9 +145,9 @@ export class Subscriptions {
 
   add(selection: Selection, subscriber: Subscriber): Subscription {
     const [table, name] = this.tableOf(selection)
-    const subscription = table.get(name) ?? new Subscription(this.log)
+    const subscription = table.get(name) ?? new Subscription(this.log, selection)
     table.set(name, subscription)
-    subscription.add(subscriber, selection)
+    subscription.add(subscriber)
     return subscription
   }
 

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { kvLimits } from '../../src/limits.ts'
 import { ChangeLog } from '../../src/watching/change-log.ts'
 import { LogReader } from '../../src/watching/log-reader.ts'
@@ -128,6 +128,15 @@ describe('a LogReader whose unread changes leave the log', () => {
     expect(log.place(reader.cursor)).toBeUndefined()
   })
 
+  it('keeps its place although another reader of its key is ahead', () => {
+    const { put, follow, fillLog } = setUp()
+    const [slow, quick] = [follow('k'), follow('k')]
+    put('k', 0, CHANGES)
+    while (quick.next() !== undefined);
+    fillLog()
+    expect(hasPlace(slow)).toBe(true)
+  })
+
   it('has a cursor that does not pass over its backlog', () => {
     const { put, follow, fillLog } = setUp()
     const reader = follow('k')
@@ -144,6 +153,43 @@ describe('a LogReader whose unread changes leave the log', () => {
     reader.close()
     expect(log.backlogs.bytes).toBe(0)
     expect(log.backlogs.nonEmpty.size).toBe(0)
+  })
+})
+
+describe('a LogReader that resumes from an earlier cursor', () => {
+  it('searches the log only as far as its first change', () => {
+    const { log, put, follow } = setUp()
+    put('k', 0, CHANGES)
+    const peek = vi.spyOn(log, 'peek')
+    follow('k', 0).next()
+    expect(peek).toHaveBeenCalledTimes(1)
+  })
+
+  it('searches the log only once if it has no change there', () => {
+    const { log, follow, fillLog } = setUp()
+    fillLog()
+    const peek = vi.spyOn(log, 'peek')
+    const reader = follow('k', 0)
+    reader.next()
+    reader.next()
+    expect(peek).toHaveBeenCalledTimes(CHANGES)
+  })
+
+  it('gets its change although the change at its cursor has left the log', () => {
+    const { put, follow } = setUp()
+    put('other')
+    put('k')
+    const reader = follow('k', 0)
+    put('other', 0, CHANGES - 1)
+    expect(reader.next()?.cursor).toBe('a-2')
+  })
+
+  it('gets only its own changes after the first of them has left the log', () => {
+    const { put, follow } = setUp()
+    for (const key of ['k', 'other', 'k']) put(key)
+    const reader = follow('k', 0)
+    put('other', 0, CHANGES - 2)
+    expect([reader.next()?.cursor, reader.next()?.cursor]).toEqual(['a-1', 'a-3'])
   })
 })
 
