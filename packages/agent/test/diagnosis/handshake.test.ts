@@ -36,11 +36,21 @@ describe('The handshake with a missing member', () => {
     expect(await handshake(self, other.local)).toBe('other-label')
   })
 
-  test('blames neither key nor label if a proxy closes the connection', async () => {
-    const proxy = createServer((socket) => socket.destroy())
+  test.each([
+    ['a proxy closes the connection', [OLD], undefined],
+    ['a web server has the port', [OLD], 'HTTP/1.1 400 Bad Request\r\n\r\n'],
+    ['Redis has the port', [OLD], '-ERR unknown command\r\n'],
+    ['another program sends a line break', [OLD], '\r\nlogin: '],
+    ['another program sends a line break, and we have no key', [], '\nlogin: '],
+  ])('blames neither key nor label if %s', async (_, keys, reply) => {
+    const proxy = createServer((socket) => {
+      socket.on('error', () => {})
+      if (reply === undefined) socket.destroy()
+      else socket.resume().end(reply)
+    })
     await new Promise((resolve) => proxy.listen(0, host, resolve))
     onTestFinished(() => void proxy.close())
     const target = { name: 'b', host, port: proxy.address().port }
-    expect(await handshake(await member('a', [OLD]), target)).toBe('open')
+    expect(await handshake(await member('a', keys), target)).toBe('open')
   })
 })

@@ -12,7 +12,7 @@ test('A port that refused is not reported as refusing once a misconfigured membe
   await once(server.listen(0, host), 'listening')
   const target = { name: 'b', host, port: server.address().port }
   await once(server.close(), 'close')
-  const results = ['other-label', 'answers']
+  const results = ['other-label', 'other-key', 'lacks-key', 'answers']
   using probe = new PortProbe(async () => results.shift())
   const now = vi.spyOn(performance, 'now')
   onTestFinished(() => now.mockRestore())
@@ -26,5 +26,7 @@ test('A port that refused is not reported as refusing once a misconfigured membe
   onTestFinished(() => void server.close())
   expect(await resultAt(20_000)).toBe('other-label')
 
-  await vi.waitFor(async () => expect(await resultAt(40_000)).toBe('answers'), { timeout: 20_000 })
+  expect(await resultAt(40_000)).toBe('other-key')
+  expect(await resultAt(60_000)).toBe('lacks-key')
+  expect(await resultAt(80_000)).toBe('answers')
 })

@@ -36,6 +36,11 @@ interface ProbeResult {
 
 const connectMs = 1_000
 const againMs = 10_000
+/**
+ * The results from hosts that answer quickly. A new attempt is worth waiting for, because the
+ * process may have been repaired, restarted or stopped since.
+ */
+const quickResults: readonly Reachability[] = ['refused', 'lacks-key', 'other-key', 'other-label']
 /** Finds out what answers on an open port. Never rejects. */
 export type Handshake = (target: Target) => Promise<Reachability>
 
@@ -68,8 +73,8 @@ export class PortProbe implements Disposable {
 
   /**
    * Probes the targets, and returns the results by name. It waits for targets that have no result
-   * yet, and for those that refused, because their hosts answer quickly and their processes may have
-   * restarted. For the others it returns the previous result, even if a new attempt is running.
+   * yet, or whose result is among `quickResults`. For the others it returns the previous result,
+   * even if a new attempt is running.
    */
   async probe(targets: readonly Target[]): Promise<ReadonlyMap<string, Reachability>> {
     const wanted = new Map(targets.map((target) => [targetKey(target), target]))
@@ -81,7 +86,7 @@ export class PortProbe implements Disposable {
       const isDue = known === undefined || now - known.at > againMs
       if (isDue && !this.kept.has(key) && this.trying.size < maxAttempts) this.try(key, target)
       const trying = this.trying.get(key)
-      const isAwaited = known === undefined || known.result === 'refused'
+      const isAwaited = known === undefined || quickResults.includes(known.result)
       if (isAwaited && trying !== undefined) waited.push(trying)
     }
     await Promise.all(waited)
