@@ -67,6 +67,14 @@ test('The keys of the members are those that they report, and a suspect is not w
   expect(asked).not.toContain('suspect hearsay:sees')
 })
 
+test("The check before a key change remembers each member's HTTP address, which the advice after a slip needs", async () => {
+  const answers = { b: report({ keyIds: ['46b8d8fae57da201'], http: '127.0.0.1:4001' }) }
+  const { diagnosis } = diagnosisOf([agentAt('b')], answers)
+  await diagnosis.keysOfMembers()
+  answers.b = undefined
+  expect((await diagnosis.view()).http).toEqual({ b: '127.0.0.1:4001' })
+})
+
 describe('The cluster view that the diagnosis collects', () => {
   test("combines the members' reports, and leaves out a member that does not answer", async () => {
     const sees = [{ name: 'c', state: 'suspect' as const, sinceMs: 1_500, by: ['b'] }]

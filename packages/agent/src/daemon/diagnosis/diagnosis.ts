@@ -187,8 +187,10 @@ export class Diagnosis implements Disposable {
     const { list, peers } = this.parts
     const alive = peers.names.filter((name) => list.member(name)?.state === 'alive').sort()
     const answers = alive.map(async (name) => {
-      const ids = (await this.requestReport(name, keysAnswerMs))?.report.keyIds
-      return ids === undefined ? [] : [{ name, ids }]
+      const report = (await this.requestReport(name, keysAnswerMs))?.report
+      // If the change cuts the member off, the advice needs its HTTP address from this last report.
+      if (report !== undefined) this.learn(name, report)
+      return report?.keyIds === undefined ? [] : [{ name, ids: report.keyIds }]
     })
     return (await Promise.all(answers)).flat()
   }
