@@ -367,6 +367,24 @@ describe('When a process sends packets with a different gossip key, the diagnosi
     )
   })
 
+  test('reports a member that answers over its link, but encrypts with a key that this agent lacks', () => {
+    const says = { a: { keyIds: ['new'] }, b: { keyIds: ['new'] }, c: { keyIds: ['old', 'new'] } }
+    const given = { failed: { a: {}, b: {}, c: {} }, says, infos }
+    expect(verdicts(given)).toMatchObject([{ code: 'wrong-key', members: ['c'] }])
+    expect(commands(given)).toContain('docker exec it hearsay keys use new --http 127.0.0.1:4001')
+  })
+
+  test.each([
+    ['the first round', ['old'], ['old', 'new']],
+    ['the second round', ['old', 'new'], ['new', 'old']],
+    ['the third round', ['new'], ['new', 'old']],
+    ['a rotation with a member of 0.12', ['new'], undefined],
+    ['the change from no key to a key', undefined, ['new']],
+  ])('reports nothing about the keys during %s', (_, ofA, ofB) => {
+    const says = { a: { keyIds: ofA }, b: { keyIds: ofB } }
+    expect(verdicts({ failed: { a: {}, b: {} }, says })).toEqual([])
+  })
+
   test.each([
     [['ours', 'theirs'], 'hearsay keys use theirs'],
     [['ours', 'one', 'another'], 'hearsay keys list'],

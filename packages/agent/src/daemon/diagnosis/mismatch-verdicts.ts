@@ -32,7 +32,22 @@ function mismatchesOf(snapshot: Snapshot): Mismatch[] {
   const reported = [...snapshot.reports].flatMap(([observer, { strangers }]) =>
     strangers.map((stranger) => ({ ...stranger, observer })),
   )
-  return [...probed, ...reported]
+  return [...probed, ...reported, ...encryptingWithOtherKey(snapshot)]
+}
+
+/**
+ * Returns the members whose reports say that they encrypt with a key that this agent lacks. Such a
+ * member can seem healthy, because its link uses another key and other members relay its probes.
+ */
+function encryptingWithOtherKey(snapshot: Snapshot): Mismatch[] {
+  const { reports, self } = snapshot
+  const ours = reports.get(self)?.keyIds ?? []
+  return [...reports].flatMap(([name, { keyIds = [] }]) => {
+    if (ours.length === 0 || keyIds.length === 0 || ours.includes(keyIds[0])) return []
+    const { host, port } = infoOf(snapshot, name)
+    const text = `${name} encrypts with the key ${keyIds[0]}, which ${self} does not have.`
+    return [{ kind: 'key', host, ports: [port], text, sinceMs: 0, observer: self }]
+  })
 }
 
 function probedAs({ reach }: Snapshot, wanted: Reachability): string[] {
