@@ -33,6 +33,12 @@ describe("the dashboard's texts", () => {
     }
   })
 
+  it('say in Chinese that no member was newly suspected, and not that all have answered, since one may be dead', () => {
+    const [, chinese] = nowTexts.calmSince
+    expect(chinese).toContain('没有新的疑似故障')
+    expect(chinese).not.toContain('所有成员')
+  })
+
   it('have no duplicate keys', () => {
     const keys = texts.map(([key]) => key)
     expect(keys.filter((key, index) => keys.indexOf(key) !== index)).toEqual([])
