@@ -33,13 +33,16 @@ async function checkMajor(major) {
   cpSync(join(suite, 'app/package.json'), join(folder, 'package.json'))
   const react = major === '14' ? 18 : 19
   const hosts = [`next@${major}`, `react@${react}`, `react-dom@${react}`]
-  const installed = await run('npm', ['install', ...npmFlags, ...hosts, hearsay], { cwd: folder })
+  // Each install names every package, because a build replaces package.json and npm removes the rest.
+  const install = (...more) =>
+    run('npm', ['install', ...npmFlags, ...hosts, hearsay, ...more], { cwd: folder })
+  const installed = await install()
   if (installed.code !== 0) return outcome(false)
   const results = []
   for (const build of builds[major]) {
     // The other builds show that hearsay needs no driver to be installed.
     const isStandalone = major === '16' && build[0] === 'edge'
-    if (isStandalone) await run('npm', ['install', ...npmFlags, ...drivers], { cwd: folder })
+    if (isStandalone) await install(...drivers)
     const isGood = await buildAndRun(folder, isStandalone, ...build)
     console.log(`Next.js ${major}, ${build.join(' ')}: ${isGood ? 'passed' : 'FAILED'}`)
     results.push(outcome(isGood))
