@@ -1,5 +1,5 @@
 import { type BatchEntry, type BatchResult, listPacked, putAll } from '@hearsay/kv/internal'
-import { entryLine, intactEntry } from '../../../contract/export-format.ts'
+import { type ExportEntry, entryLine, intactEntry } from '../../../contract/export-format.ts'
 import { incompleteHeader } from '../../../contract/incomplete-header.ts'
 import {
   type KvImportedJson,
@@ -99,22 +99,8 @@ async function importKeys(agent: AgentServices, json: KvImportJson): Promise<KvI
   checkNotLeaving(agent)
   const entries = json.entries.map((line, index) => intactEntry(line) ?? refuseDamaged(index))
   const result: KvImportedJson = { keys: 0, bytes: 0, expired: 0 }
-  const usedMaps = new Map<string, Promise<boolean>>()
   const delayed: Promise<BatchResult>[] = []
-  // This is a generator so that the check of each entry sees the writes of the entries before it.
-  function* harmless(): Generator<BatchEntry> {
-    for (const { key, value, expiresAt: expiry } of entries) {
-      const entry = { key, value, expiresAt: expiry === undefined ? undefined : Date.parse(expiry) }
-      if (entry.expiresAt !== undefined && entry.expiresAt <= Date.now()) {
-        result.expired++
-        continue
-      }
-      const checking = checkEntry(agent, entry, usedMaps)
-      if (checking === undefined) yield entry
-      else delayed.push(putAfter(checking, agent, entry))
-    }
-  }
-  const batch = await putAll(agent.store, harmless())
+  const batch = await putAll(agent.store, writableNow(agent, entries, result, delayed))
   for (const { keys, bytes, errors } of [batch, ...(await Promise.all(delayed))]) {
     result.keys += keys
     result.bytes += bytes
@@ -125,6 +111,32 @@ async function importKeys(agent: AgentServices, json: KvImportJson): Promise<KvI
     }
   }
   return result
+}
+
+/**
+ * Yields the entries that can be written at once, so that each entry's check sees the earlier writes.
+ * It counts expired entries in `result`, and adds the writes that await a check to `delayed`.
+ *
+ * Do not nest this generator in its caller. V8 keeps a nested generator's closure until the next full
+ * garbage collection, so every batch would stay in memory until then.
+ */
+function* writableNow(
+  agent: AgentServices,
+  entries: readonly ExportEntry[],
+  result: KvImportedJson,
+  delayed: Promise<BatchResult>[],
+): Generator<BatchEntry> {
+  const usedMaps = new Map<string, Promise<boolean>>()
+  for (const { key, value, expiresAt: expiry } of entries) {
+    const entry = { key, value, expiresAt: expiry === undefined ? undefined : Date.parse(expiry) }
+    if (entry.expiresAt !== undefined && entry.expiresAt <= Date.now()) {
+      result.expired++
+      continue
+    }
+    const checking = checkEntry(agent, entry, usedMaps)
+    if (checking === undefined) yield entry
+    else delayed.push(putAfter(checking, agent, entry))
+  }
 }
 
 /** Like `checkMapWrite`, but an invalid key rejects the promise, and so fails only its own entry. */
