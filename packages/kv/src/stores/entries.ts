@@ -2,7 +2,8 @@
 
 import { type PackedValue, unpack, versionText, type Write } from '../replica/write.ts'
 import type { Entry } from '../store.ts'
-import { type ChangeWithoutCursor, type LazyPut, putOf } from '../watching/change-log.ts'
+import { putOf } from '../watching/change-log.ts'
+import type { ChangeWithoutCursor, LazyPut } from '../watching/stored-change.ts'
 
 type EntryWith<Value> = Omit<Entry, 'value'> & { readonly value: Value }
 

@@ -1,6 +1,6 @@
 import { Queue } from '@hearsay/memberlist/internal'
 import { kvLimits } from '../limits.ts'
-import type { Change } from '../store.ts'
+import { type StoredChange, valueBytesOf } from './stored-change.ts'
 
 /** The estimated memory of a kept change, in addition to its key and value. */
 const CHANGE_BYTES = 640
@@ -11,13 +11,10 @@ const SHARE_OF_HEAP = 1 / 16
 /** Making room sorts all backlogs, so it frees enough for many further changes. */
 const SHARE_AFTER_TRIM = 0.75
 
-/** A change of one key. Resets are not in the log: each watcher creates its own. */
-export type KeyChange = Exclude<Change, { readonly type: 'reset' }>
-
 /** A change that has left the log, and that at least one watcher has yet to read. */
 export interface KeptChange {
   readonly number: number
-  readonly change: KeyChange
+  change: StoredChange
   /** The number of backlogs that hold the change. */
   holders: number
 }
@@ -85,10 +82,6 @@ function sizeOf({ changes, valueBytes }: Backlog): number {
   return valueBytes + changes.size * CHANGE_BYTES
 }
 
-function memoryOf(change: KeyChange): number {
+function memoryOf(change: StoredChange): number {
   return CHANGE_BYTES + 2 * change.key.length + valueBytesOf(change)
-}
-
-function valueBytesOf(change: KeyChange): number {
-  return change.type === 'put' ? change.value.length : 0
 }

@@ -1,23 +1,15 @@
 import { heapLimit } from '@hearsay/memberlist/internal'
 import { kvLimits } from '../limits.ts'
 import type { Entry } from '../store.ts'
-import { Backlogs, type KeptChange, type KeyChange } from './backlogs.ts'
+import { Backlogs, type KeptChange } from './backlogs.ts'
+import {
+  type ChangeWithoutCursor,
+  type KeyChange,
+  type LazyPut,
+  type StoredChange,
+  valueBytesOf,
+} from './stored-change.ts'
 import { Subscriptions } from './subscriptions.ts'
-
-/** A change without its cursor, which the log adds. */
-export type ChangeWithoutCursor = KeyChange extends infer One
-  ? One extends KeyChange
-    ? Omit<One, 'cursor'>
-    : never
-  : never
-
-/** A put whose change object is built only when it is read. Most puts are never read. */
-export interface LazyPut {
-  readonly type: 'lazy'
-  readonly key: string
-  readonly value: { readonly length: number }
-  build(): ChangeWithoutCursor
-}
 
 /**
  * The most recent changes, in order, for watchers. All watchers share this log and read it at their
@@ -35,7 +27,7 @@ export class ChangeLog {
    */
   private readonly instanceId: string
   /** The changes, in a ring buffer that is indexed by `slotOf`. */
-  private readonly changes: (KeyChange | ChangeWithoutCursor | LazyPut | undefined)[] = []
+  private readonly changes: (StoredChange | undefined)[] = []
   private first = 0
   private next = 0
   private bytes = 0
@@ -81,7 +73,7 @@ export class ChangeLog {
   append(change: ChangeWithoutCursor | LazyPut): number {
     const number = this.next++
     this.changes[slotOf(number)] = change
-    const valueBytes = bytesOf(change)
+    const valueBytes = valueBytesOf(change)
     this.bytes += valueBytes
     this.subscriptions.notify('appended', change.key, number, valueBytes)
     while (this.isOverfull) this.dropFirst()
@@ -92,36 +84,43 @@ export class ChangeLog {
    * Returns the change with this number, if the log still has it. All readers get the same object.
    */
   at(number: number): KeyChange | undefined {
-    return number < this.first || number >= this.next ? undefined : this.build(number)
+    if (number < this.first || number >= this.next) return undefined
+    const change = this.build(this.stored(number), number)
+    this.changes[slotOf(number)] = change
+    return change
+  }
+
+  /** Like `at`, for a change that has moved to the backlogs. */
+  readKept(kept: KeptChange): KeyChange {
+    const change = this.build(kept.change, kept.number)
+    kept.change = change
+    return change
   }
 
   /** Returns the key and size of a change in the log, without building the change. */
   peek(number: number): { key: string; valueBytes: number } {
     const change = this.stored(number)
-    return { key: change.key, valueBytes: bytesOf(change) }
+    return { key: change.key, valueBytes: valueBytesOf(change) }
   }
 
   /** Returns the change that is being dropped, for a backlog. All watchers get the same object. */
   toKeep(number: number): KeptChange {
-    this.leaving ??= { number, change: this.build(number), holders: 0 }
+    this.leaving ??= { number, change: this.stored(number), holders: 0 }
     return this.leaving
   }
 
-  private stored(number: number): KeyChange | ChangeWithoutCursor | LazyPut {
+  private stored(number: number): StoredChange {
     const change = this.changes[slotOf(number)]
     if (change === undefined) throw new Error(`The change log has no change ${number}.`)
     return change
   }
 
-  private build(number: number): KeyChange {
-    const kept = this.stored(number)
-    if ('cursor' in kept) return kept
-    const built = kept.type === 'lazy' ? kept.build() : kept
+  private build(stored: StoredChange, number: number): KeyChange {
+    if ('cursor' in stored) return stored
+    const built = stored.type === 'lazy' ? stored.build() : stored
     // `Object.assign` is used because with a spread, Node 20 creates a new hidden class for each
     // change.
-    const change = Object.assign({}, built, { cursor: this.cursor(number + 1) })
-    this.changes[slotOf(number)] = change
-    return change
+    return Object.assign({}, built, { cursor: this.cursor(number + 1) })
   }
 
   private get isOverfull(): boolean {
@@ -131,7 +130,7 @@ export class ChangeLog {
 
   private dropFirst(): void {
     const dropped = this.stored(this.first)
-    const valueBytes = bytesOf(dropped)
+    const valueBytes = valueBytesOf(dropped)
     this.subscriptions.notify('dropping', dropped.key, this.first, valueBytes)
     this.bytes -= valueBytes
     this.changes[slotOf(this.first++)] = undefined
@@ -146,10 +145,6 @@ export class ChangeLog {
  */
 function slotOf(number: number): number {
   return number % (kvLimits.changes + 1)
-}
-
-function bytesOf(change: ChangeWithoutCursor | LazyPut): number {
-  return 'value' in change ? change.value.length : 0
 }
 
 export function putOf({ modifiedAt: _, ...entry }: Entry) {

@@ -2,7 +2,8 @@ import { EventEmitter } from 'node:events'
 import { detached, printWarning, reasonOf } from '@hearsay/memberlist/internal'
 import type { KvError } from '../errors.ts'
 import type { KvEventMap, KvEventName, KvWarning } from '../store.ts'
-import { ChangeLog, type ChangeWithoutCursor, type LazyPut } from './change-log.ts'
+import { ChangeLog } from './change-log.ts'
+import type { ChangeWithoutCursor, LazyPut } from './stored-change.ts'
 
 const WARNING_INTERVAL_MS = 60_000
 

@@ -1,6 +1,7 @@
 import { kvLimits } from '../limits.ts'
-import { Backlog, type KeptChange, type KeyChange } from './backlogs.ts'
+import { Backlog, type KeptChange } from './backlogs.ts'
 import type { ChangeLog } from './change-log.ts'
+import type { KeyChange } from './stored-change.ts'
 import type { Selection, Subscriber, Subscription } from './subscriptions.ts'
 
 /**
@@ -10,13 +11,14 @@ import type { Selection, Subscriber, Subscription } from './subscriptions.ts'
 export class LogReader implements Subscriber {
   /** All selected changes before this number have been read. Undefined if the place is lost. */
   place: number | undefined
+  isWaiting = true
   readonly wake: () => void
   private readonly log: ChangeLog
   private readonly selection: Selection
   private readonly subscription: Subscription
   private readonly backlog = new Backlog(() => this.losePlace())
 
-  /** @param wake called whenever the log gets a selected change */
+  /** @param wake called when the log gets a selected change, unless the last `next` returned one */
   constructor(log: ChangeLog, selection: Selection, place: number | undefined, wake: () => void) {
     this.log = log
     this.selection = selection
@@ -38,9 +40,10 @@ export class LogReader implements Subscriber {
     if (place === undefined) return undefined
     const kept = log.backlogs.shift(backlog)
     const number = kept?.number ?? subscription.next(place)
+    this.isWaiting = number === undefined
     if (number === undefined) return undefined
     this.place = number + 1
-    return kept?.change ?? log.at(number)
+    return kept === undefined ? log.at(number) : log.readKept(kept)
   }
 
   /** Gives a reader that has no place the end of the log as its new one. */

@@ -10,7 +10,9 @@ function selects(selection: Selection, key: string): boolean {
 export interface Subscriber {
   /** The subscriber needs the matching changes from this number on, or none if it is undefined. */
   readonly place: number | undefined
-  /** Called when the log has appended a matching change. */
+  /** False while the subscriber handles a change. It reads again by itself, so it needs no `wake`. */
+  readonly isWaiting: boolean
+  /** Called when the log has appended a matching change, if the subscriber is waiting. */
   wake(): void
   /** Called when a change that the subscriber needs is about to leave the log. */
   keep(leaving: KeptChange): void
@@ -88,7 +90,7 @@ export class Subscription {
   appended(number: number, valueBytes: number): void {
     this.numbers.push(number)
     this.valueBytes += valueBytes
-    for (const subscriber of this.subscribers) subscriber.wake()
+    for (const subscriber of this.subscribers) if (subscriber.isWaiting) subscriber.wake()
   }
 
   dropping(number: number, valueBytes: number): void {

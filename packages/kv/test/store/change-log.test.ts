@@ -44,7 +44,8 @@ describe('ChangeLog', () => {
     const log = new ChangeLog('a')
     const woken: string[] = []
     const watch = (selection) => {
-      const subscriber = { place: log.end, wake: () => woken.push(JSON.stringify(selection)) }
+      const wake = () => woken.push(JSON.stringify(selection))
+      const subscriber = { place: log.end, isWaiting: true, wake }
       log.subscriptions.add(selection, subscriber)
       return () => log.subscriptions.remove(selection, subscriber)
     }

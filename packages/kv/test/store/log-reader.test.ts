@@ -244,3 +244,32 @@ describe('the backlogs of all readers', () => {
     expect(placesAfter([3_000, 7_000], 16 * 10_000)).toEqual([true, false])
   })
 })
+
+describe('a stalled LogReader', () => {
+  it('is not woken again until it has asked for a change in vain', () => {
+    const { log, put } = setUp()
+    const wake = vi.fn(() => reader.next())
+    const reader = new LogReader(log, { key: 'k' }, log.end, wake)
+    reader.next()
+    put('k', 0, 2)
+    expect(wake).toHaveBeenCalledTimes(1)
+    reader.next()
+    reader.next()
+    put('k')
+    expect(wake).toHaveBeenCalledTimes(2)
+  })
+
+  it('leaves a put in its backlog unbuilt until the first reader takes it', () => {
+    const { log, follow, fillLog } = setUp()
+    const [one, other] = [follow('k'), follow('k')]
+    const value = new Uint8Array(3)
+    const build = vi.fn(() => ({ type: 'put', key: 'k', version: 'v', origin: 'o', value }))
+    log.append({ type: 'lazy', key: 'k', value, build })
+    fillLog()
+    expect(build).not.toHaveBeenCalled()
+    expect(one.next()).toMatchObject({ type: 'put', value, cursor: 'a-1' })
+    expect(other.next()?.cursor).toBe('a-1')
+    expect(build).toHaveBeenCalledTimes(1)
+    expect(log.backlogs.bytes).toBe(0)
+  })
+})
