@@ -271,6 +271,13 @@ describe('a member with slow callbacks', () => {
     expect(update).not.toHaveBeenCalled()
   })
 
+  it('asks itself without making a snapshot', async () => {
+    const { list, links } = await linkedMember('a')
+    const member = vi.spyOn(list, 'member')
+    await links.ask('a', 'nothing', content)
+    expect(member).not.toHaveBeenCalled()
+  })
+
   it("takes a store's writes at once", async () => {
     const { a, b, hold } = await pair()
     b.links.answer('hearsay:map', () => content)

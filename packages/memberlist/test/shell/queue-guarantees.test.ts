@@ -2,7 +2,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { globalClock } from '../../src/clock.ts'
+import { globalClock, realTimers } from '../../src/clock.ts'
 import { CallbackQueue } from '../../src/shell/events/callback-queue.ts'
 import { ReplyOrder } from '../../src/shell/requests/reply-order.ts'
 import { codeOf, hold, link, linkedMember, patient } from './linked-members.ts'
@@ -141,8 +141,8 @@ describe('ReplyOrder', () => {
     const seen = []
     const arrive = (kind, peer = 'a') => {
       queue.add(() => {
-        vi.advanceTimersByTime(10)
         seen.push(kind)
+        vi.advanceTimersByTime(10)
         return false
       })
       order.queued(peer, kind)
@@ -243,6 +243,29 @@ describe('ReplyOrder', () => {
     request()(value)
     await queue.passed()
     expect(seen).toEqual(['message', 'reply', 'message'])
+  })
+
+  it('needs no timer and no tick for replies that wait through no pause', async () => {
+    const { queue, order, seen, request } = setUp()
+    const costs = [vi.spyOn(globalClock, 'after'), vi.spyOn(realTimers, 'nextTick')]
+    onTestFinished(() => vi.restoreAllMocks())
+    times(2, () => {
+      queue.add(() => void seen.push('message'))
+      order.queued('a', 'message')
+      request()(value)
+    })
+    await turn()
+    expect(seen).toEqual(['message', 'reply', 'message', 'reply'])
+    for (const cost of costs) expect(cost).not.toHaveBeenCalled()
+  })
+
+  it('ends a wait once if its timeout passes during the first slice', async () => {
+    const { queue, order, seen, arrive, request } = setUp()
+    times(2, () => arrive('message'))
+    request('reply', 5)(value)
+    await queue.passed()
+    expect(seen).toEqual(['message', 'reply', 'message'])
+    expect(order.bytes).toBe(0)
   })
 
   const large = { ...value, data: { length: 16 * 1024 * 1024 } }

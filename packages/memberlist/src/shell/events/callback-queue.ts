@@ -48,8 +48,10 @@ export class CallbackQueue {
   added = 0
   private readonly clock: Pick<Clock, 'now'>
   private readonly tasks = new Queue<QueuedTask>()
-  /** Resolves the calls of `after`, by the number of the task that they wait for. */
+  /** The callbacks of `after`, by the number of the task that they wait for. */
   private readonly waiters = new Map<number, (() => void)[]>()
+  /** A pause has delayed the waiting tasks up to this number. */
+  private lastDelayed = 0
   private bytes = 0
   private leftMs = SLICE_MS
   private countedAt = 0
@@ -110,13 +112,13 @@ export class CallbackQueue {
   }
 
   /**
-   * Resolves right after the waiting task with this number has run. The next task does not start
-   * until the code that awaits the promise has continued.
+   * Calls `resolve` right after the waiting task with this number has run. If a pause has delayed
+   * that task, the next one does not start until the code that awaits the result has continued.
    */
-  after(task: number): Promise<void> {
-    const waiters = this.waiters.get(task) ?? []
-    this.waiters.set(task, waiters)
-    return new Promise((resolve) => waiters.push(resolve))
+  after(task: number, resolve: () => void): void {
+    const waiters = this.waiters.get(task)
+    if (waiters === undefined) this.waiters.set(task, [resolve])
+    else waiters.push(resolve)
   }
 
   private start(): void {
@@ -136,10 +138,9 @@ export class CallbackQueue {
       if (task === undefined) break
       this.bytes -= task.bytes
       const isAsync = task.run()
-      const waiters = this.waiters.get(this.started)
-      if (waiters !== undefined) {
-        this.waiters.delete(this.started)
-        for (const resolve of waiters) resolve()
+      // Without a pause, the next task arrived together with the result, so it need not wait. Each
+      // tick lets the links write, which would cost a system call for every reply.
+      if (this.resolveWaiters() && this.started <= this.lastDelayed) {
         // A tick that a microtask requests runs after all microtasks, however long their chains are.
         realTimers.queueMicrotask(() => realTimers.nextTick(this.proceed))
         return
@@ -150,7 +151,17 @@ export class CallbackQueue {
       }
       this.count()
     }
+    this.lastDelayed = this.added
     this.isRunning = false
+  }
+
+  /** Ends the waits for the latest task, and returns whether there were any. */
+  private resolveWaiters(): boolean {
+    const waiters = this.waiters.size > 0 ? this.waiters.get(this.started) : undefined
+    if (waiters === undefined) return false
+    this.waiters.delete(this.started)
+    for (const resolve of waiters) resolve()
+    return true
   }
 
   private readonly proceed = (): void => {

@@ -1,4 +1,4 @@
-import { type Clock, within } from '../../clock.ts'
+import type { CancelTimer, Clock } from '../../clock.ts'
 import type { RequestResult } from '../../links/requests/types.ts'
 import type { CallbackQueue } from '../events/callback-queue.ts'
 
@@ -12,6 +12,14 @@ const REPLY_BYTES = 2_048
 type Settle = (result: RequestResult) => void
 
 type Kind = 'message' | 'request'
+
+/** A reply's wait for one task. */
+interface Wait {
+  readonly deadline: number
+  /** Undefined once the wait has ended. */
+  done: (() => void) | undefined
+  cancelTimer: CancelTimer | undefined
+}
 
 /**
  * Keeps a peer's reply behind the messages and requests that arrived before it on the same link, and
@@ -27,6 +35,8 @@ export class ReplyOrder {
   private readonly clock: Clock
   /** The number of each peer's newest task of each kind, or 0. */
   private readonly newest = new Map<string, Record<Kind, number>>()
+  /** The waits that began in this turn of the event loop. Most end in it too, and need no timer. */
+  private readonly untimed: Wait[] = []
   private bytes = 0
 
   constructor(callbacks: CallbackQueue, clock: Clock) {
@@ -42,11 +52,14 @@ export class ReplyOrder {
   /** Records that the newest task in the queue came from this peer. */
   queued(peer: string, kind: Kind): void {
     const { added, started } = this.callbacks
-    // If no other task is waiting, all records are outdated.
-    if (added - started === 1) this.newest.clear()
-    const tasks = this.newest.get(peer) ?? { message: 0, request: 0 }
+    let tasks = this.newest.get(peer)
+    if (tasks === undefined) {
+      // If no other task is waiting, all records are outdated.
+      if (added - started === 1) this.newest.clear()
+      tasks = { message: 0, request: 0 }
+      this.newest.set(peer, tasks)
+    }
     tasks[kind] = added
-    this.newest.set(peer, tasks)
   }
 
   /** Wraps the `settle` of a request that is about to be sent, so that its result waits its turn. */
@@ -57,28 +70,50 @@ export class ReplyOrder {
     const forRequestsMs =
       waitedMs === undefined ? timeoutMs : Math.min(timeoutMs, OVERLOAD_MS - waitedMs)
     return (result) => {
+      const tasks = this.newest.get(peer)
+      const isNext =
+        tasks === undefined || Math.max(tasks.message, tasks.request) <= callbacks.started
       const bytes = REPLY_BYTES + ('data' in result ? result.data.length : 0)
-      const waits = [
-        this.waitFor(peer, 'message', sentAt + timeoutMs),
-        this.waitFor(peer, 'request', sentAt + forRequestsMs),
-      ].filter((wait) => wait !== undefined)
-      if (waits.length === 0 || this.bytes + bytes > MAX_BYTES) {
+      if (isNext || this.bytes + bytes > MAX_BYTES) {
         settle(result)
         return
       }
       this.bytes += bytes
-      void Promise.all(waits).then(() => {
+      let waits = 2
+      const done = (): void => {
+        if (--waits > 0) return
         this.bytes -= bytes
         settle(result)
-      })
+      }
+      this.waitFor(tasks.message, sentAt + timeoutMs, done)
+      this.waitFor(tasks.request, sentAt + forRequestsMs, done)
     }
   }
 
-  /** Waits until the peer's calls of this kind have started. Returns undefined if there is no need. */
-  private waitFor(peer: string, kind: Kind, deadline: number): Promise<void> | undefined {
-    const task = this.newest.get(peer)?.[kind] ?? 0
-    if (task <= this.callbacks.started) return undefined
-    const leftMs = deadline - this.clock.now()
-    return leftMs > 0 ? within(this.clock, leftMs, this.callbacks.after(task)) : undefined
+  /** Calls `done` once, when the task has started or the deadline has passed. */
+  private waitFor(task: number, deadline: number, done: () => void): void {
+    if (task <= this.callbacks.started || deadline <= this.clock.now()) {
+      done()
+      return
+    }
+    const wait: Wait = { deadline, done, cancelTimer: undefined }
+    this.callbacks.after(task, () => end(wait))
+    if (this.untimed.push(wait) === 1) this.clock.defer(this.setTimers)
   }
+
+  private readonly setTimers = (): void => {
+    for (const wait of this.untimed.splice(0)) {
+      if (wait.done === undefined) continue
+      const leftMs = wait.deadline - this.clock.now()
+      if (leftMs > 0) wait.cancelTimer = this.clock.after(leftMs, () => end(wait))
+      else end(wait)
+    }
+  }
+}
+
+function end(wait: Wait): void {
+  const { done, cancelTimer } = wait
+  wait.done = undefined
+  cancelTimer?.()
+  done?.()
 }

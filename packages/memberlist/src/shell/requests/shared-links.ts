@@ -124,9 +124,9 @@ export class SharedLinks {
     return name === this.name ? this.own.request(request) : this.node?.request(name, request)
   }
 
-  /** See `LinkNode.mayDeliver`. */
+  /** Like `LinkNode.mayDeliver`, but the recipient may be this member. */
   mayDeliver(name: string): boolean {
-    return this.node?.mayDeliver(name) === true
+    return name === this.name || this.node?.mayDeliver(name) === true
   }
 
   /** Records whether, and where, a live member accepts links. */
