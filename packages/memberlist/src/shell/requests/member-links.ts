@@ -154,12 +154,21 @@ export class MemberLinks implements AsyncDisposable {
     if (signal?.aborted) throw aborted()
     let unwatch: (() => void) | undefined
     const settled = new Promise<RequestResult>((resolve, reject) => {
+      let arrived: RequestResult | undefined
       const abort = (): void => {
-        cancel?.()
-        reject(aborted())
+        // Like the timeout, the signal hands over a result that only waits for earlier calls.
+        if (arrived !== undefined) resolve(arrived)
+        else {
+          cancel?.()
+          reject(aborted())
+        }
       }
       if (signal) unwatch = onAbort(signal, abort)
-      const settle = this.shared.replies.inOrder(member, timeoutMs, resolve)
+      const resolveInOrder = this.shared.replies.inOrder(member, timeoutMs, resolve)
+      const settle = (result: RequestResult): void => {
+        arrived = result
+        resolveInOrder(result)
+      }
       const request = { handler: name, key: undefined, timeoutMs, form: RAW, data: bytes, settle }
       const cancel = this.shared.request(member, request)
       if (cancel === undefined) reject(requestError(member, name, { outcome: 'overload' }))
