@@ -34,7 +34,7 @@ export function answerWith(
     respond(answerTo(request, copyOf(request), answer, list))
   // A store's writes pass the queue, since a reply must not arrive before the write that it reports.
   if (isReserved(name)) return serveNow
-  // A member that closes does not wait for its calls of `ask`, so they have to outlive their link.
+  // A member that closes waits only briefly for its calls of `ask`, so they must outlive their link.
   const serveLater = queued(
     (request, question, respond) => respond(answerTo(request, question, answer, list)),
     unfinished,

@@ -13,6 +13,7 @@ import type { AbortOptions } from '../call-options.ts'
 import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
+import type { Generation } from '../messaging/unfinished.ts'
 import { checkTimeout } from '../timeout.ts'
 import { answerWith, isSendable, type LinkAnswer, type LinkContent, logFailure } from './answers.ts'
 import { isReserved, type LinkHandler, payloadOf, RAW, type Serve, serveWith } from './handlers.ts'
@@ -211,9 +212,17 @@ export class MemberLinks implements AsyncDisposable {
     const isUpToDate = this.shared.unfinished.callbacks.isFree && this.shared.mayDeliver(member)
     const listed = isUpToDate ? undefined : this.list.member(member)
     if (listed?.state === 'alive') this.shared.update(listed)
+    // A store's replication does not wait for the application's callbacks, and does not delay a leave.
+    const isInternal = isReserved(name)
+    const { asks } = this.shared.unfinished.requests
     return new Promise((resolve) => {
-      const settle = (result: RequestResult): void =>
+      let isSettled = false
+      let generation: Generation | undefined
+      const settle = (result: RequestResult): void => {
+        isSettled = true
         resolve(result.outcome === 'value' ? toBytes(result) : undefined)
+        if (generation !== undefined) asks.end(generation)
+      }
       const cancel = this.shared.request(member, {
         handler: name,
         key: undefined,
@@ -221,10 +230,10 @@ export class MemberLinks implements AsyncDisposable {
         headroom: ASK_HEADROOM,
         form,
         data,
-        // A store's replication does not wait for the application's callbacks.
-        settle: isReserved(name) ? settle : this.shared.replies.inOrder(member, timeoutMs, settle),
+        settle: isInternal ? settle : this.shared.replies.inOrder(member, timeoutMs, settle),
       })
       if (cancel === undefined) resolve(undefined)
+      else if (!isInternal && !isSettled) generation = asks.begin()
     })
   }
 
