@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { local, MemberLinks, Memberlist } from '../../src/index.ts'
 
@@ -170,6 +170,16 @@ describe('a request', () => {
     })
     await b.list.join([a.address])
     expect(await reply).toBe('hi, a')
+  })
+
+  it('reuses the snapshot of its member until that member changes', async () => {
+    const { a, b } = await pair()
+    const byName = vi.spyOn(a.list.node.snapshots, 'byName')
+    const calls = [a.links.request('b', 'greet'), a.links.request('b', 'greet')]
+    expect(byName).toHaveBeenCalledOnce()
+    await Promise.all(calls)
+    await Promise.all([once(a.list, 'leave'), b.list.leave({ timeoutMs: 60_000 })])
+    expect(await codeOf(a.links.request('b', 'greet'))).toBe('ERR_MEMBER_GONE')
   })
 
   it('fails when its member goes away', async () => {

@@ -26,6 +26,8 @@ export class Messages {
   private dropped = 0
   private warnAt = 0
   private lastSender: { readonly member: Member | undefined; readonly version: number } | undefined
+  private readonly recipients = new Map<string, Member>()
+  private recipientsVersion = -1
 
   constructor(node: MemberlistNode) {
     this.node = node
@@ -39,6 +41,22 @@ export class Messages {
   /** See `LinkNode.stalledMs`. A store asks here, because it may get only a wrapper of the links. */
   stalledMs(member: string): number {
     return this.links?.stalledMs(member) ?? Number.POSITIVE_INFINITY
+  }
+
+  /**
+   * Like `Memberlist.member`, but requests to a live member share one snapshot until the member list
+   * changes, since making one is costly. The application must not get that snapshot.
+   */
+  recipient(name: string): Member | undefined {
+    const { engine, snapshots, isClosed } = this.node
+    if (isClosed) return snapshots.byName(name)
+    if (this.recipientsVersion !== engine.version) this.recipients.clear()
+    this.recipientsVersion = engine.version
+    const known = this.recipients.get(name)
+    if (known !== undefined) return known
+    const member = snapshots.byName(name)
+    if (member?.state === 'alive') this.recipients.set(name, member)
+    return member
   }
 
   warn(code: LinkWarning, text: string, host?: string, port?: number): void {

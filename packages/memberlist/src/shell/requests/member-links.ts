@@ -260,7 +260,8 @@ export class MemberLinks implements AsyncDisposable {
   private recipient(to: Member | string | undefined, handler: string): string {
     const name = typeof to === 'string' ? to : to?.name
     if (typeof name !== 'string') throw badSetting('to', to, 'a member or its name')
-    const member = this.list.member(name)
+    // An application's fake of a member may lack the first call.
+    const member = this.list.internal.messages.recipient?.(name) ?? this.list.member(name)
     if (member === undefined) throw unknownMember(name)
     if (member.local) return name
     if (member.state === 'failed' || member.state === 'left') {
