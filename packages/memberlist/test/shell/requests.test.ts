@@ -293,3 +293,9 @@ it('links open and close on a fake member that has only what release 0.10 used',
   await list.shutdown()
   await expect(links.close()).resolves.toBeUndefined()
 })
+
+it('an ask to an unknown name does not throw on a fake that lacks `member`', async () => {
+  const { list } = await member('a')
+  const links = await MemberLinks.open(Object.assign(Object.create(list), { member: undefined }))
+  expect(await links.ask('nobody', 'greet', { form: 1, data: Buffer.alloc(0) })).toBeUndefined()
+})

@@ -210,7 +210,7 @@ export class MemberLinks implements AsyncDisposable {
     // The event that tells the links of a new member may still be waiting behind messages, or behind
     // the listener for `join` that calls us. Otherwise, we save the cost of a snapshot.
     const isUpToDate = this.shared.unfinished.callbacks.isFree && this.shared.mayDeliver(member)
-    const listed = isUpToDate ? undefined : this.list.member(member)
+    const listed = isUpToDate ? undefined : this.list.member?.(member)
     if (listed?.state === 'alive') this.shared.update(listed)
     // A store's replication does not wait for the application's callbacks, and does not delay a leave.
     const isInternal = isReserved(name)
