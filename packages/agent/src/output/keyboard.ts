@@ -1,5 +1,5 @@
-import { spawnSync } from 'node:child_process'
 import { ReadStream } from 'node:tty'
+import { isBackgroundJob } from './shell-job.ts'
 import type { ProcessIo } from './streams.ts'
 
 /** In raw mode, Ctrl-C, Ctrl-\ and Ctrl-Z arrive as characters instead of as signals. */
@@ -54,17 +54,4 @@ export class Keyboard {
     process.kill(0, 'SIGTSTP')
     this.open()
   }
-}
-
-/**
- * Whether another process group is in the foreground of our terminal, as after `&`, `bg` or
- * `timeout`. Node has no API for that, so we ask `ps`. Returns false if `ps` is missing or fails.
- */
-export function isBackgroundJob(): boolean {
-  if (process.platform === 'win32') return false
-  const columns = ['-o', 'pgid=', '-o', 'tpgid=']
-  const ps = spawnSync('ps', [...columns, '-p', String(process.pid)], { encoding: 'utf8' })
-  if (ps.status !== 0) return false
-  const [group, foregroundGroup] = ps.stdout.trim().split(/\s+/).map(Number)
-  return foregroundGroup > 0 && foregroundGroup !== group
 }

@@ -2,8 +2,8 @@ import { openSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { ReadStream } from 'node:tty'
 import { CommandFailure, exitCodes } from '../../failure.ts'
-import { isBackgroundJob } from '../../output/keyboard.ts'
 import type { Output } from '../../output/output.ts'
+import { isBackgroundJob, isPartOfScript } from '../../output/shell-job.ts'
 import type { ProcessIo } from '../../output/streams.ts'
 import { readLines } from './input.ts'
 
@@ -21,7 +21,7 @@ export async function confirm(io: ProcessIo, output: Output, hasReadStdin: boole
   const keyboard = hasReadStdin ? openTerminal() : stdin
   if (keyboard === undefined) return
   try {
-    if (keyboard instanceof ReadStream && isBackgroundJob()) return
+    if (keyboard instanceof ReadStream && (isBackgroundJob() || isPartOfScript())) return
     stderr.write('Go on anyway? [y/N] ')
     const typed = await readLines(keyboard, interrupted).next()
     if (!typed.done && /^y(es)?$/i.test(typed.value[0].trim())) return

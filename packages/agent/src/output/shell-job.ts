@@ -1,0 +1,40 @@
+// An interactive shell runs each command line as a job, in a process group of its own. Node has no
+// API for process groups, so we ask `ps`. If `ps` is missing or fails, both checks return false.
+import { spawnSync } from 'node:child_process'
+
+interface ProcessStatus {
+  readonly parent: number
+  readonly group: number
+  readonly foregroundGroup: number
+  readonly command: string
+}
+
+/** Whether another job is in the foreground of our terminal, as after `&`, `bg` or `timeout`. */
+export function isBackgroundJob(): boolean {
+  const own = statusOf(process.pid)
+  return own !== undefined && own.foregroundGroup > 0 && own.foregroundGroup !== own.group
+}
+
+/** Whether the command that began our job is another program than `hearsay` or `npx hearsay`. */
+export function isPartOfScript(): boolean {
+  const own = statusOf(process.pid)
+  if (own === undefined) return false
+  const first = firstOfJob(own)
+  return first !== own && !/^npm exec @?hearsay/.test(first.command)
+}
+
+/** Returns the oldest ancestor in the same job, or the process itself. */
+function firstOfJob(child: ProcessStatus): ProcessStatus {
+  const parent = statusOf(child.parent)
+  return parent?.group === child.group ? firstOfJob(parent) : child
+}
+
+function statusOf(pid: number): ProcessStatus | undefined {
+  if (process.platform === 'win32' || pid === 0) return undefined
+  const columns = ['-o', 'ppid=', '-o', 'pgid=', '-o', 'tpgid=', '-o', 'args=']
+  const ps = spawnSync('ps', [...columns, '-p', String(pid)], { encoding: 'utf8' })
+  if (ps.status !== 0) return undefined
+  const words = ps.stdout.trim().split(/\s+/)
+  const [parent, group, foregroundGroup] = words.map(Number)
+  return { parent, group, foregroundGroup, command: words.slice(3).join(' ') }
+}
