@@ -1,7 +1,7 @@
 // @module-tag slow
 import { createServer } from 'node:net'
-import { Keyring, Memberlist } from '@hearsay/memberlist'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { Keyring, Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { handshake } from '../../src/daemon/diagnosis/handshake.ts'
 
@@ -28,6 +28,19 @@ describe('The handshake with a missing member', () => {
     const [self, other] = [await member('a', [OLD, NEW]), await member('b', keys)]
     if (expected === 'answers') await self.join([`${host}:${other.local.port}`])
     expect(await handshake(self, other.local)).toBe(expected)
+  })
+
+  const failure = (code, reason) => new MemberlistError(code, 'Failed.', { data: { reason } })
+
+  test.each([
+    ['expired', 'an expired certificate', failure('ERR_UNREACHABLE', 'CERT_HAS_EXPIRED')],
+    ['other-key', 'a reply that we cannot decrypt', failure('ERR_PROTOCOL', 'undecryptable')],
+    ['open', 'a timeout', failure('ERR_TIMEOUT')],
+    ['open', 'an unexpected error', new Error('Failed.')],
+  ])('finds %s after %s, and spends no time on other labels', async (expected, _, error) => {
+    const internal = { reconnect: () => Promise.reject(error), findMismatch: vi.fn() }
+    expect(await handshake({ internal }, { name: 'b', host, port: 7_946 })).toBe(expected)
+    expect(internal.findMismatch).not.toHaveBeenCalled()
   })
 
   test('finds other-label if it has tried to join us with another label', async () => {

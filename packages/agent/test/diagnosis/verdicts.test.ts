@@ -351,6 +351,25 @@ describe('When a process sends packets with a different gossip key, the diagnosi
     expect(verdicts(given)).toMatchObject([{ code: 'wrong-key', subject, members: ['c'], text }])
   })
 
+  test('speaks of several members in the plural, and of one in the singular', () => {
+    const infos = { b: { host: '10.0.0.3', port: 7_947 } }
+    const about = (reach) => verdicts({ failed: { a: {} }, silent: ['b', 'c'], reach, infos })[0]
+    expect(about({ b: 'other-key', c: 'other-key' }).text).toBe('b and c have another gossip key.')
+    expect(about({ b: 'lacks-key', c: 'lacks-key' }).why).toMatch(/^They run,/)
+    expect(about({ c: 'lacks-key' }).why).toMatch(/^It runs,/)
+  })
+
+  test('does not blame a member at another port of the same host', () => {
+    const infos = { b: { host: '10.0.0.3', port: 7_947 } }
+    const says = { a: { strangers: [mismatch] } }
+    const given = { failed: { a: {}, b: {} }, silent: ['c'], says, infos }
+    expect(short(given)).toEqual([['wrong-key', 'c']])
+  })
+
+  test('does not blame a lone agent that has received no such packet', () => {
+    expect(verdicts({ failed: { a: {} } })).toEqual([])
+  })
+
   test('counts this agent once if it has both received its packets and probed its port', () => {
     const says = { a: { strangers: [mismatch] } }
     const given = { failed: { a: {}, b: {} }, silent: ['c'], reach: { c: 'other-key' }, says }
