@@ -183,10 +183,16 @@ export class Core {
     return this.membership.length + this.userMessages.length > 0
   }
 
-  /** Whether the table has another member that is alive or suspected. */
+  /** Whether the slot holds another member that is alive or suspected. */
+  readonly isLivePeer = (slot: number): boolean => slot !== this.self && !this.members.isGone(slot)
+
+  /** The number of other members that are alive or suspected. */
+  get livePeerCount(): number {
+    return this.members.present - (this.leaving ? 0 : 1)
+  }
+
   get hasLivePeers(): boolean {
-    const { members, leaving } = this
-    return members.count(ALIVE) + members.count(SUSPECT) > (leaving ? 0 : 1)
+    return this.livePeerCount > 0
   }
 
   /** The number of members by which push/pull intervals and suspicion timeouts are scaled. */

@@ -11,10 +11,9 @@ import { LEFT } from '../table/state.ts'
 // to the members that need it. They use the ordinary alive and dead messages, which Go understands.
 
 /** The other members that are alive or suspected, or a random `limits.toldDirectly` of them. */
-export function pickRecipients({ members, self }: Core): NodeRecord[] {
+export function pickRecipients({ members, isLivePeer }: Core): NodeRecord[] {
   const slots: number[] = []
-  const isPresentPeer = (slot: number): boolean => slot !== self && !members.isGone(slot)
-  members.pick('gossip-target', limits.toldDirectly, slots, isPresentPeer)
+  members.pick('gossip-target', limits.toldDirectly, slots, isLivePeer)
   return slots.map((slot) => members.record(slot))
 }
 

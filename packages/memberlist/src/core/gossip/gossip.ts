@@ -68,11 +68,11 @@ export class Gossip {
   sendBroadcasts(maxPackets: number, maxMessages: number): void {
     const { core, targets } = this
     const gossipNodes = Math.max(1, core.settings.gossipNodes)
-    const ask = partnersFor(core, 'gossip', this.isPresent)
+    const ask = partnersFor(core, 'gossip', core.isLivePeer)
     let packets = 0
     let messages = 0
     while (packets < maxPackets && messages < maxMessages && core.userMessages.length > 0) {
-      this.pick(Math.min(gossipNodes, maxPackets - packets), this.isPresent, ask)
+      this.pick(Math.min(gossipNodes, maxPackets - packets), core.isLivePeer, ask)
       if (targets.length === 0) return
       packets += targets.length
       for (const slot of targets) {
@@ -90,9 +90,6 @@ export class Gossip {
     const { core, targets } = this
     if (!ask(count, targets)) core.members.pick('gossip-target', count, targets, fits)
   }
-
-  private readonly isPresent = (slot: number): boolean =>
-    slot !== this.core.self && !this.core.members.isGone(slot)
 
   /**
    * We gossip to members that are alive, suspected, or so recently dead that they may still refute.

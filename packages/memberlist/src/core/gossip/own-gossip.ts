@@ -1,6 +1,6 @@
 import type { BroadcastOutcome } from './queue.ts'
 
-type Finished = () => void
+type Waiter = () => void
 
 /**
  * Reports when a change of our metadata has gone out. Normally that is when gossip has sent it the
@@ -10,9 +10,9 @@ type Finished = () => void
  */
 export class OwnGossip {
   /** The callback for the alive message that is queued now. */
-  private latest: Finished | undefined
+  private latest: Waiter | undefined
   /** The callbacks for the changes that were replaced before they were ever sent. */
-  private readonly unsent = new Set<Finished>()
+  private readonly unsent = new Set<Waiter>()
   /** Whether a direct round has gone out since the change that `latest` waits for. */
   private isSentDirectly = false
 
@@ -20,7 +20,7 @@ export class OwnGossip {
    * Waits for the alive message that was just queued.
    * @returns a function that ends the wait
    */
-  wait(finished: Finished): () => void {
+  wait(finished: Waiter): () => void {
     this.latest = finished
     this.isSentDirectly = false
     return () => {

@@ -100,13 +100,13 @@ export class OwnNews {
   sendPending(): void {
     if (!this.isPending || this.isTimerSet) return
     const { core } = this
-    const { isAccepted, settings, now } = core
+    const { isAccepted, livePeerCount, settings, now } = core
     if ((this.isNewcomer && !isAccepted) || this.isNameInDoubt) return
     if (!this.sendsRounds) {
       this.isPending = false
       return
     }
-    const roundMs = (this.peerCount * settings.gossipIntervalMs) / settings.gossipNodes
+    const roundMs = (livePeerCount * settings.gossipIntervalMs) / settings.gossipNodes
     const waitMs = Math.ceil(this.paidUntil - (BURST_ROUNDS - 1) * roundMs - now)
     if (waitMs > 0) {
       this.setTimer(waitMs)
@@ -120,14 +120,9 @@ export class OwnNews {
 
   /** A member whose settings turn gossip off stays silent, and Go's rules have no rounds. */
   private get sendsRounds(): boolean {
-    const { rules, settings } = this.core
+    const { rules, settings, livePeerCount } = this.core
     const gossips = settings.gossipIntervalMs > 0 && settings.gossipNodes > 0
-    return rules.beyondGo && gossips && this.peerCount < limits.toldDirectly
-  }
-
-  private get peerCount(): number {
-    const { members, leaving } = this.core
-    return members.present - (leaving ? 0 : 1)
+    return rules.beyondGo && gossips && livePeerCount < limits.toldDirectly
   }
 
   /** Whether another process holds our name, or may hold it. */

@@ -95,8 +95,7 @@ export class TransmitLimitedQueue {
   noteSent(subject: Name | string, limit: number): void {
     const broadcast = this.all.get(subject)
     if (broadcast === undefined) return
-    const tier = this.tiers[broadcast.transmits]
-    removeAt(tier, placeOf(tier, broadcast))
+    this.takeFromTier(broadcast)
     this.countTransmits(broadcast, 1, limit)
   }
 
@@ -163,9 +162,13 @@ export class TransmitLimitedQueue {
     insertAt(tier, placeOf(tier, broadcast), broadcast)
   }
 
-  private remove(broadcast: Broadcast, outcome: BroadcastOutcome): void {
+  private takeFromTier(broadcast: Broadcast): void {
     const tier = this.tiers[broadcast.transmits]
     removeAt(tier, placeOf(tier, broadcast))
+  }
+
+  private remove(broadcast: Broadcast, outcome: BroadcastOutcome): void {
+    this.takeFromTier(broadcast)
     if (outcome === 'shed') this.shed++
     this.finish(broadcast, outcome)
   }
