@@ -64,7 +64,7 @@ export class Engine {
     const { watchStreams } = this.core
     this.watches = watchStreams && new Watches(this.core, watchStreams)
     this.gossip = new Gossip(this.core)
-    this.news = new OwnNews(this.core, this.alive.ownName)
+    this.news = new OwnNews(this.core, this.alive.ownName, this.gossip)
     this.receiver = new Receiver(this.core, this.alive, this.pingResponder)
   }
 

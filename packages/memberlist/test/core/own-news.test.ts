@@ -159,6 +159,11 @@ describe('a leave', () => {
     return { world, nodes, leave, result }
   }
 
+  /** Leaves, and stops as soon as the leave is finished. */
+  function close(node: WorldNode, world: World): void {
+    node.engine.leave(world.now, () => world.after(0, () => node.crash()))
+  }
+
   it('is finished after one round trip if enough members confirm it', () => {
     const { world, leave, result } = leaving(9)
     leave()
@@ -173,6 +178,46 @@ describe('a leave', () => {
     world.run(1_000)
     expect(result.tookMs).toBeGreaterThan(6)
     expect(result.tookMs).toBeLessThanOrEqual(400)
+  })
+
+  it('reaches the last member despite a lost packet, if all the others leave together', () => {
+    const { world, nodes } = leaving(9)
+    const [last, ...others] = nodes
+    world.cutLink(others[0], last)
+    for (const node of others) close(node, world)
+    world.heal()
+    world.run(1_000)
+    expect(last.present()).toEqual([last.name])
+  })
+
+  it.each<[string, (index: number) => number]>([
+    ['one seed', () => 0],
+    ['a seed each', (index) => index],
+  ])('of all old members keeps together the newcomers that have just joined %s', (_, seedOf) => {
+    const { world, nodes } = leaving(6)
+    const newcomers = ['x', 'y', 'z'].map((name) => world.node(name))
+    for (const [index, node] of newcomers.entries()) node.join(nodes[seedOf(index)].address)
+    world.runUntil(() => newcomers.every(({ engine }) => engine.hasLivePeers), 100, 1)
+    for (const node of nodes) close(node, world)
+    world.run(1_000)
+    for (const node of newcomers) expect(node.present()).toEqual(['x', 'y', 'z'])
+  })
+
+  it('takes the queued news to every member, and leaves it queued', () => {
+    const { me, world } = among(8)
+    me.hear([alive('new')])
+    me.engine.leave(world.now, () => undefined)
+    expect(me.said().filter(({ type }) => type === 'alive')).toHaveLength(9)
+    expect(me.core.membership.unsent).toBe(2)
+  })
+
+  it.each([
+    ['without gossip, which the members that stay need', ourRules, ['ack']],
+    ["with gossip under Go's rules", goRules, ['ack', 'dead']],
+  ])('is confirmed %s', (_, rules, expected) => {
+    const { me } = among(8, { rules })
+    me.hear([dead('m0', 1, 'm0'), ping(1, 'me', { sourceNode: 'm0' })], '10.0.1.0')
+    expect(me.said().map(({ type }) => type)).toEqual(expected)
   })
 
   it('asks only as many members to confirm as gossip would reach', () => {

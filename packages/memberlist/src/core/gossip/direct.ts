@@ -36,6 +36,23 @@ export function sendStateAndPing(core: Core, slot: number, to: NodeRecord, seque
   send(core, to, false)
 }
 
+/**
+ * Sends our leave, and a ping if `sequence` is given. Our queued membership messages fill the rest
+ * of the packet, because we may be gone before the next round of gossip. For example, only a seed
+ * knows of the members that have just joined it.
+ */
+export function sendLastNews(core: Core, to: NodeRecord, sequence?: number): void {
+  const { builder, membership, self, selfRecord } = core
+  const writer = beginPacket(core)
+  if (!addState(core, self)) return
+  if (sequence !== undefined) {
+    encodePing(core, writer, sequence, to.name.bytes)
+    builder.addWritten()
+  }
+  membership.copyTo(builder, selfRecord.name)
+  flush(core, to, to.protocolMax >= CHECKSUM_VERSION)
+}
+
 /** Adds an alive or dead message to the packet, and returns whether it did. */
 function addState({ members, builder, self, selfRecord, nameHolder }: Core, slot: number): boolean {
   // If another running process uses our name, a message about us would apply to that process too.

@@ -61,6 +61,13 @@ export class Gossip {
     }
   }
 
+  /** Sends the queued messages to one live member, without waiting for the gossip timer. */
+  sendOnce(): void {
+    const { core, targets } = this
+    this.pick(1, core.isLivePeer)
+    for (const slot of targets) sendGossip(core, core.members.record(slot), true)
+  }
+
   /**
    * Sends queued user broadcasts at once, without waiting for the gossip timer. Stops when the
    * queue is empty, or when `maxPackets` or `maxMessages` is reached.

@@ -4,7 +4,8 @@ import type { Core } from '../core.ts'
 import type { Address } from '../packets/source.ts'
 import { Echo } from '../probe/echo.ts'
 import { AwaitedAck } from '../probe/ping.ts'
-import { pickRecipients, sendState, sendStateAndPing } from './direct.ts'
+import { pickRecipients, sendLastNews, sendState } from './direct.ts'
+import type { Gossip } from './gossip.ts'
 
 /**
  * How long a newcomer waits after the seed's reply. In that time the seed decides on the newcomer,
@@ -32,6 +33,7 @@ const NEWS = { kind: 'news' } as const
 export class OwnNews {
   private readonly core: Core
   private readonly ownName: OwnName
+  private readonly gossip: Gossip
   /** Whether our latest join or change still needs its round. */
   private isPending = false
   private isTimerSet = false
@@ -43,9 +45,10 @@ export class OwnNews {
   /** The time by which gossip, at its full rate, would have sent as many packets as our rounds. */
   private paidUntil = Number.NEGATIVE_INFINITY
 
-  constructor(core: Core, ownName: OwnName) {
+  constructor(core: Core, ownName: OwnName, gossip: Gossip) {
     this.core = core
     this.ownName = ownName
+    this.gossip = gossip
   }
 
   joinSent(): void {
@@ -71,21 +74,20 @@ export class OwnNews {
   /**
    * Sends the leave at once. A member leaves only once, so no rate limit is needed.
    *
-   * The caller waits until the leave has been sent `transmitLimit` times. So that many members also
-   * get a ping, and each ack counts as a transmission. A packet without an ack does not count,
-   * because a transport may still be connecting when the member shuts down.
+   * The caller waits until the leave has been gossiped `transmitLimit` times. So that many members
+   * also get a ping, and each ack lets one packet of gossip go early. An ack shows that the transport
+   * has connected. By then we also know which members leave with us, so the gossip goes to the rest.
    */
   left(): void {
     this.isPending = false
     if (!this.sendsRounds || this.isNameInDoubt) return
     const { core } = this
-    const { self, selfRecord, membership, transmitLimit } = core
     const recipients = pickRecipients(core)
-    for (const to of recipients.splice(0, transmitLimit)) {
-      const ack = new AwaitedAck(core, () => membership.noteSent(selfRecord.name, transmitLimit))
-      sendStateAndPing(core, self, to, ack.sequence)
+    for (const to of recipients.splice(0, core.transmitLimit)) {
+      const ack = new AwaitedAck(core, () => this.gossip.sendOnce())
+      sendLastNews(core, to, ack.sequence)
     }
-    sendState(core, self, recipients)
+    for (const to of recipients) sendLastNews(core, to)
   }
 
   timerFired(): void {

@@ -91,14 +91,6 @@ export class TransmitLimitedQueue {
     if (broadcast !== undefined) broadcast.savedTransmits += transmits
   }
 
-  /** Counts one transmission of a queued message that was sent in a packet of its own. */
-  noteSent(subject: Name | string, limit: number): void {
-    const broadcast = this.all.get(subject)
-    if (broadcast === undefined) return
-    this.takeFromTier(broadcast)
-    this.countTransmits(broadcast, 1, limit)
-  }
-
   /**
    * Adds as many broadcasts to a packet as fit, while leaving `keep` bytes free. Each added
    * broadcast counts as transmitted, and leaves the queue after `limit` transmissions.
@@ -124,6 +116,13 @@ export class TransmitLimitedQueue {
     }
     for (const broadcast of moved) this.countTransmits(broadcast, 1, limit)
     moved.length = 0
+  }
+
+  /** Like `fill`, but counts no transmission, and skips the broadcast about `except`. */
+  copyTo(builder: PacketBuilder, except: Name): void {
+    for (const tier of this.tiers) {
+      for (const { key, message } of tier.toReversed()) if (key !== except) builder.add(message)
+    }
   }
 
   /**
@@ -162,13 +161,9 @@ export class TransmitLimitedQueue {
     insertAt(tier, placeOf(tier, broadcast), broadcast)
   }
 
-  private takeFromTier(broadcast: Broadcast): void {
+  private remove(broadcast: Broadcast, outcome: BroadcastOutcome): void {
     const tier = this.tiers[broadcast.transmits]
     removeAt(tier, placeOf(tier, broadcast))
-  }
-
-  private remove(broadcast: Broadcast, outcome: BroadcastOutcome): void {
-    this.takeFromTier(broadcast)
     if (outcome === 'shed') this.shed++
     this.finish(broadcast, outcome)
   }

@@ -10,6 +10,7 @@ import type { Core } from '../core.ts'
 import { beginPacket, send } from '../packets/sender.ts'
 import type { Address } from '../packets/source.ts'
 import { NodeRecord } from '../table/registry.ts'
+import { LEFT } from '../table/state.ts'
 import { AckHandler } from './ack-handlers.ts'
 import { encodePing } from './ping.ts'
 
@@ -64,7 +65,8 @@ export class PingResponder {
       writer.position = start
       writeAck(writer, ping.sequence, undefined)
     }
-    send(core, to, isTrusted)
+    // Members that leave together all ping us, and the acks would use up our gossip's transmissions.
+    send(core, to, isTrusted && !(core.rules.beyondGo && this.hasLeft(ping.sourceNode)))
     if (!isTrusted || ping.node.length === 0) return
     core.isAccepted = true
     core.sync.pingedBy(to, ping.sourceNode)
@@ -120,6 +122,12 @@ export class PingResponder {
     const isForUs = node.length === 0 || this.core.isOurName(node)
     if (!isForUs) this.core.reject('wrong-name', from)
     return isForUs
+  }
+
+  private hasLeft(name: Span): boolean {
+    const { members } = this.core
+    const slot = members.find(name.bytes, name.start, name.end)
+    return slot >= 0 && members.state(slot) === LEFT
   }
 
   /** Returns the address to reply to, or undefined if the ping contains an invalid address. */
