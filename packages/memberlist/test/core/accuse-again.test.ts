@@ -91,7 +91,7 @@ describe('a member that loses 80% of its outgoing packets', () => {
   }
 
   it("does not cause healthy members to be declared dead, except under Go's rules", () => {
-    // In about one run in 200, such as seed 3, the gossip of a refutation misses one member.
+    // In about one run in 500, such as seed 3, the gossip of a refutation misses one member.
     const seeds = [0, 1, 2, 4]
     expect(seeds.flatMap((seed) => failuresOfOthers(seed))).toEqual([])
     expect(failuresOfOthers(0, goRules)).not.toEqual([])

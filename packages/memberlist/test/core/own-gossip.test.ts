@@ -75,6 +75,13 @@ describe('the wait for a change of metadata', () => {
     expect(new Set(waitsMs)).toEqual(new Set([100, 200]))
   })
 
+  it('ends when the member stops before it has sent the change', () => {
+    const { me, update, finishedAt } = withOnePeer()
+    update('draining')
+    me.engine.stop()
+    expect(finishedAt.get('draining')).toBe(0)
+  })
+
   it('ends when the member leaves', () => {
     const { me, update, finishedAt } = withOnePeer()
     update('draining')

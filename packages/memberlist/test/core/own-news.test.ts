@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { pickRecipients, sendState } from '../../src/core/gossip/direct.ts'
 import { goRules, ourRules, type Rules } from '../../src/core/rules.ts'
 import { alive, dead, ping, suspect } from './messages.ts'
 import { missed, newsTrials } from './news-trials.ts'
@@ -80,6 +81,20 @@ describe('a change of metadata', () => {
     expect(me.sent()).toEqual([])
   })
 
+  it('sets no timer for a round in a cluster of more than 100', () => {
+    const { me, world } = among(100)
+    me.engine.updateMeta(world.now, Buffer.from('draining'))
+    expect([...me.timers.keys()]).not.toContainEqual({ kind: 'news' })
+  })
+
+  it('is not sent directly if the cluster grows beyond 100 before the round', () => {
+    const { me, world } = among(99)
+    me.engine.updateMeta(world.now, Buffer.from('draining'))
+    me.hear([alive('new')])
+    world.run(0)
+    expect(me.sent()).toEqual([])
+  })
+
   it('is sent once, whatever packets and timers follow', () => {
     const { me, world } = among(8, { settings: SLOW_GOSSIP })
     update(me, world, 'draining')
@@ -93,6 +108,7 @@ describe('a series of changes', () => {
   it('shares one round within a turn of the event loop', () => {
     const { me, world } = among(8)
     me.engine.updateMeta(world.now, Buffer.from('first'))
+    me.hear([alive('m0', { host: '10.0.1.0' })])
     update(me, world, 'second')
     const messages = me.said()
     expect(messages).toHaveLength(8)
@@ -227,6 +243,16 @@ describe('a leave', () => {
   })
 })
 
+describe('a verdict on another member', () => {
+  it('is sent directly even while another process has our name', () => {
+    const { me } = among(2)
+    me.hear([dead('m0', 1, 'm1')])
+    me.core.nameHolder = me.core.selfRecord
+    sendState(me.core, me.slot('m0'), pickRecipients(me.core))
+    expect(me.said()).toMatchObject([{ type: 'dead', node: 'm0', from: 'me' }])
+  })
+})
+
 describe('a packet from outside', () => {
   it.each([
     ['suspects us', suspect('me', 100, 'm0')],
@@ -333,6 +359,25 @@ describe('a newcomer', () => {
     update(newcomer, world, 'ready')
     newcomer.engine.leave(world.now, () => undefined)
     expect(directPackets(newcomer)).toEqual([])
+  })
+
+  it('sends its round once the process that had its name is gone', () => {
+    const { world, seed, nodes, newcomer } = withNewcomer('m3')
+    newcomer.join(seed.address)
+    world.run(1_000)
+    nodes[4].crash()
+    world.runUntil(() => newcomer.core.nameHolder === undefined, 10_000)
+    expect(directPackets(newcomer)).toHaveLength(8)
+  })
+
+  it('puts only a ping into a leave notice while another process has its name', () => {
+    const { world, seed, newcomer } = withNewcomer('m3')
+    newcomer.join(seed.address)
+    world.run(1_000)
+    newcomer.sent()
+    newcomer.engine.leave(world.now, () => undefined)
+    newcomer.engine.sendLeave(world.now, seed.core.selfRecord, () => undefined)
+    expect(newcomer.said()).toMatchObject([{ type: 'ping' }])
   })
 
   it('sends its round only once its predecessor at another address has proved silent', () => {

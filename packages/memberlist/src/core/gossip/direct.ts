@@ -5,7 +5,6 @@ import type { Core } from '../core.ts'
 import { beginPacket, CHECKSUM_VERSION, flush, send } from '../packets/sender.ts'
 import { encodePing } from '../probe/ping.ts'
 import type { NodeRecord } from '../table/registry.ts'
-import { LEFT } from '../table/state.ts'
 
 // Gossip takes several rounds, and can miss a member. These functions send a member's state straight
 // to the members that need it. They use the ordinary alive and dead messages, which Go understands.
@@ -44,7 +43,7 @@ export function sendStateAndPing(core: Core, slot: number, to: NodeRecord, seque
 export function sendLastNews(core: Core, to: NodeRecord, sequence?: number): void {
   const { builder, membership, self, selfRecord } = core
   const writer = beginPacket(core)
-  if (!addState(core, self)) return
+  addState(core, self)
   if (sequence !== undefined) {
     encodePing(core, writer, sequence, to.name.bytes)
     builder.addWritten()
@@ -60,8 +59,8 @@ function addState({ members, builder, self, selfRecord, nameHolder }: Core, slot
   const { name, address, port, meta, versionsOnWire } = members.record(slot)
   const incarnation = members.incarnation(slot)
   if (members.isGone(slot)) {
-    const accuser = members.state(slot) === LEFT ? name : selfRecord.name
-    writeDead(builder.writer, incarnation, name.bytes, accuser.bytes)
+    // We are always the accuser. A dead message in which we accuse ourselves is our leave.
+    writeDead(builder.writer, incarnation, name.bytes, selfRecord.name.bytes)
   } else writeAlive(builder.writer, incarnation, name.bytes, address, port, meta, versionsOnWire)
   return builder.addWritten()
 }
