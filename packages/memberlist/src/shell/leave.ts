@@ -77,7 +77,7 @@ export class Leaving {
     const last: Promise<number>[] = []
     if (lastTasks.size > 0) last.push(runTasks(node, lastTasks, lastMs))
     if (node.flush.isNeeded) last.push(sendLastBroadcasts(node, lastMs))
-    const { messages, requests, callbacks } = node.unfinished
+    const { messages, requests, asks, callbacks } = node.unfinished
     if (messages.size > 0) last.push(runTasks(node, [() => messages.settled()], lastMs))
     if (last.length > 0) spentMs += Math.max(...(await Promise.all(last)))
     const links = this.servingLinks()
@@ -86,7 +86,7 @@ export class Leaving {
     void drain?.stopRequests()
     await gossiped
     // Requests come last, because the others keep sending new ones until they learn of the leave.
-    if (drain === undefined && requests.size === 0 && callbacks.isFree) return
+    if (drain === undefined && requests.size === 0 && asks.isEmpty && callbacks.isFree) return
     await within(node.clock, deadline - node.clock.now(), finishCalls(node, drain), true)
   }
 }
@@ -97,7 +97,8 @@ async function finishCalls(
 ): Promise<void> {
   // Further peers may have opened a link while the leave was being gossiped.
   await drain?.stopRequests()
-  await Promise.all([unfinished.callbacks.passed(), unfinished.requests.settled()])
+  const { callbacks, requests, asks } = unfinished
+  await Promise.all([callbacks.passed(), requests.settled(), asks.settled()])
   await drain?.deliverReplies()
 }
 

@@ -47,6 +47,14 @@ describe('an unanswered ask', () => {
     expect(await hasEnded(list.leave(patient))).toBe(true)
   })
 
+  it('does not delay a leave again because of a later ask that has ended', async () => {
+    const { list, links, time } = await asking()
+    time.ms += 200
+    await links.ask('a', 'nothing', content)
+    time.ms += 50
+    expect(await hasEnded(list.leave(patient))).toBe(true)
+  })
+
   it('does not keep the links open after their close', async () => {
     const { list, links } = await asking()
     await links.close()
@@ -60,5 +68,5 @@ it.each([
 ])('an ask %s is not unfinished work', async (_, to, name) => {
   const { list, links } = await linkedMember('a')
   void links.ask(to, name, content)
-  expect(list.internal.unfinished.requests.size).toBe(0)
+  expect(list.internal.unfinished.asks.isEmpty).toBe(true)
 })

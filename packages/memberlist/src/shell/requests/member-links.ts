@@ -12,8 +12,8 @@ import { abortedError } from '../../transport/errors.ts'
 import type { AbortOptions } from '../call-options.ts'
 import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
+import type { AskGroup } from '../messaging/recent-asks.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
-import type { Generation } from '../messaging/unfinished.ts'
 import { checkTimeout } from '../timeout.ts'
 import { answerWith, isSendable, type LinkAnswer, type LinkContent, logFailure } from './answers.ts'
 import { isReserved, type LinkHandler, payloadOf, RAW, type Serve, serveWith } from './handlers.ts'
@@ -214,14 +214,14 @@ export class MemberLinks implements AsyncDisposable {
     if (listed?.state === 'alive') this.shared.update(listed)
     // A store's replication does not wait for the application's callbacks, and does not delay a leave.
     const isInternal = isReserved(name)
-    const { asks } = this.shared.unfinished.requests
+    const { asks } = this.shared.unfinished
     return new Promise((resolve) => {
       let isSettled = false
-      let generation: Generation | undefined
+      let group: AskGroup | undefined
       const settle = (result: RequestResult): void => {
         isSettled = true
         resolve(result.outcome === 'value' ? toBytes(result) : undefined)
-        if (generation !== undefined) asks.end(generation)
+        if (group !== undefined) asks.end(group)
       }
       const cancel = this.shared.request(member, {
         handler: name,
@@ -233,7 +233,7 @@ export class MemberLinks implements AsyncDisposable {
         settle: isInternal ? settle : this.shared.replies.inOrder(member, timeoutMs, settle),
       })
       if (cancel === undefined) resolve(undefined)
-      else if (!isInternal && !isSettled) generation = asks.begin()
+      else if (!isInternal && !isSettled) group = asks.begin()
     })
   }
 

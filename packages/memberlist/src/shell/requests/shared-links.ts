@@ -102,7 +102,7 @@ export class SharedLinks {
     this.list.internal.messages.attach(undefined)
     this.draining++
     const { messages, requests } = this.unfinished
-    const drained = Promise.all([messages.settled(), requests.settledExceptAsks()])
+    const drained = Promise.all([messages.settled(), requests.settled()])
     const closed = drained.then(() =>
       this.inTurn(async () => {
         if (--this.draining === 0 && this.users.length === 0) await this.closePort()
