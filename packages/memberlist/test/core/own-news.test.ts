@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { pickRecipients, sendState } from '../../src/core/gossip/direct.ts'
 import { goRules, ourRules, type Rules } from '../../src/core/rules.ts'
 import { alive, dead, ping, suspect } from './messages.ts'
@@ -234,6 +234,19 @@ describe('a leave', () => {
     const { me } = among(8, { rules })
     me.hear([dead('m0', 1, 'm0'), ping(1, 'me', { sourceNode: 'm0' })], '10.0.1.0')
     expect(me.said().map(({ type }) => type)).toEqual(expected)
+  })
+
+  it('of an unknown member is confirmed without gossip, and without joining that member', () => {
+    const { me } = among(8)
+    const pingedBy = vi.spyOn(me.core.sync, 'pingedBy')
+    me.hear([alive('new')])
+    me.hear([dead('x', 1, 'x'), ping(1, 'me', { sourceNode: 'x' })])
+    expect(me.said().map(({ type }) => type)).toEqual(['ack'])
+    expect(pingedBy).not.toHaveBeenCalled()
+
+    me.hear([dead('x', 1, 'y'), ping(2, 'me', { sourceNode: 'y' })])
+    expect(me.said().map(({ type }) => type)).toEqual(['ack', 'alive'])
+    expect(pingedBy).toHaveBeenCalledOnce()
   })
 
   it('asks only as many members to confirm as gossip would reach', () => {

@@ -36,6 +36,11 @@ export class Receiver {
   private readonly core: Core
   private readonly alive: AliveMessages
   private readonly pingResponder: PingResponder
+  /**
+   * Whether the current packet has had the leave of a member that we do not know. Gossip comes after
+   * a ping, so a ping that follows such a leave is from that member.
+   */
+  private isAfterLeave = false
 
   constructor(core: Core, alive: AliveMessages, pingResponder: PingResponder) {
     this.core = core
@@ -54,6 +59,7 @@ export class Receiver {
       return
     }
     const { encrypted } = opener
+    this.isAfterLeave = false
     cursor.reset(opener.bytes, opener.start, opener.end)
     while (cursor.next()) {
       if (cursor.failure !== undefined) core.reject(cursor.failure, source)
@@ -75,7 +81,7 @@ export class Receiver {
     switch (type) {
       case PING:
         if (!decodePing(reader, ping)) return false
-        this.pingResponder.answer(ping, source, encrypted, messageBytes)
+        this.pingResponder.answer(ping, source, encrypted, messageBytes, this.isAfterLeave)
         return true
       case ACK:
         if (!decodeAck(reader, ack)) return false
@@ -114,6 +120,7 @@ export class Receiver {
     }
     const slot = core.members.find(node.bytes, node.start, node.end)
     if (slot >= 0) handle(core, slot, incarnation, from, source)
+    else if (node.equals(from.view())) this.isAfterLeave = true
   }
 }
 

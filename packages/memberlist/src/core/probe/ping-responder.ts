@@ -42,8 +42,15 @@ export class PingResponder {
    * Answers a ping that arrived in a packet.
    * @param authentic whether the ping was encrypted
    * @param pingBytes the length of the ping message
+   * @param isAfterLeave whether the sender has left, although our table does not show it
    */
-  answer(ping: PingView, from: Address, authentic: boolean, pingBytes: number): void {
+  answer(
+    ping: PingView,
+    from: Address,
+    authentic: boolean,
+    pingBytes: number,
+    isAfterLeave: boolean,
+  ): void {
     const { core } = this
     const { namePing, selfRecord } = core
     if (
@@ -65,11 +72,12 @@ export class PingResponder {
       writer.position = start
       writeAck(writer, ping.sequence, undefined)
     }
+    const hasLeft = core.rules.beyondGo && (isAfterLeave || this.hasLeft(ping.sourceNode))
     // Members that leave together all ping us, and the acks would use up our gossip's transmissions.
-    send(core, to, isTrusted && !(core.rules.beyondGo && this.hasLeft(ping.sourceNode)))
+    send(core, to, isTrusted && !hasLeft)
     if (!isTrusted || ping.node.length === 0) return
     core.isAccepted = true
-    core.sync.pingedBy(to, ping.sourceNode)
+    if (!isAfterLeave) core.sync.pingedBy(to, ping.sourceNode)
   }
 
   /**
