@@ -41,15 +41,15 @@ function newProject(): string {
   return project
 }
 
-function tarballsInReadme(folder: string): string[] {
+function packagesInReadme(folder: string): string[] {
   const readme = readFileSync(join(root, 'packages', folder, 'README.md'), 'utf8')
-  const files = /^npm install .*\.tgz$/m.exec(readme)?.[0].match(/dist\/\S+/g)
-  assert.ok(files, `packages/${folder}/README.md has no line "npm install ….tgz"`)
-  return files.map((file) => join(root, file))
+  const words = /^npm install .*\.tgz.*$/m.exec(readme)?.[0].match(/dist\/\S+|\S+@\S+/g)
+  assert.ok(words, `packages/${folder}/README.md has no line "npm install ….tgz"`)
+  return words.map((word) => (word.startsWith('dist/') ? join(root, word) : word))
 }
 
-function flagInReadme(name: string): string {
-  const readme = readFileSync(join(root, 'packages/agent/README.md'), 'utf8')
+function flagInReadme(name: string, folder = 'agent'): string {
+  const readme = readFileSync(join(root, 'packages', folder, 'README.md'), 'utf8')
   return new RegExp(`--${name}=[\\w-]+`).exec(readme)[0]
 }
 
@@ -59,8 +59,9 @@ for (const [installer, install] of Object.entries(installers)) {
     if (isShort !== ((name === 'hearsay' || bin !== undefined) && installer === 'pnpm')) continue
     await test(`${name} installs with ${installer}`, async (context) => {
       const project = newProject()
-      const flags = installer === 'pnpm' && bin !== undefined ? [flagInReadme('allow-build')] : []
-      await run(project, [...install, ...flags, ...tarballsInReadme(folder)])
+      const hasLevelDb = bin !== undefined || folder === 'kv'
+      const flags = installer === 'pnpm' && hasLevelDb ? [flagInReadme('allow-build', folder)] : []
+      await run(project, [...install, ...flags, ...packagesInReadme(folder)])
       if (name === 'hearsay') await readmeProgramWorks(context, project, [node])
       if (bin === undefined) {
         await run(project, [node, '--input-type=module', '--eval', `import '${name}'`])
@@ -86,7 +87,7 @@ await test("the toolkit's bundle contains neither Serf nor the TCP transports", 
 await test('hearsay installs beside old versions of libraries whose adapters are not used', async () => {
   const project = newProject()
   const hosts = ['rate-limiter-flexible@5', 'graphql-subscriptions@2', 'cacheable@1', 'crossws@0.3']
-  for (const names of [hosts, tarballsInReadme('toolkit')]) {
+  for (const names of [hosts, packagesInReadme('toolkit')]) {
     await run(project, [...installers.npm, '--package-lock-only', ...names])
   }
 })
