@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { installNpm, Process, temporaryFolder } from '../../support/index.ts'
@@ -10,14 +10,17 @@ it.each([
 ])('under PM2 the shutdown hooks run, and delayMs %s', async (_, flags, isSkipped) => {
   const pm2 = join(await installNpm('pm2', 'pm2@7.0.4'), 'node_modules/pm2/bin/pm2')
   const home = temporaryFolder()
-  const log = join(home, 'all.log')
   // Without this file, PM2 checks for updates at its first start.
   writeFileSync(join(home, 'touch'), '0')
   const env = { PM2_HOME: home, PM2_DISABLE_VERSION_CHECK: 'true', SETUP: '{"delayMs":2000}' }
   const command = (...words: string[]) => new Process([process.execPath, pm2, ...words], { env })
-  await command('start', program, '--no-daemon', '--log', log, ...flags).printed('"port"')
+  const daemon = command('start', program, '--no-daemon', ...flags)
+  await daemon.printed('"port"')
   expect(await command('stop', 'all').ended).toBe(0)
-  const output = readFileSync(log, 'utf8')
+  // PM2 closes its log files when the process exits, and can drop their last lines. Its own output
+  // has all lines.
+  await daemon.printed(/\|.*process tree killed/)
+  const { output } = daemon
   expect(output).toContain('afterLeave')
   expect(output.includes('skips its delay')).toBe(isSkipped)
 })
