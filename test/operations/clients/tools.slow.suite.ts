@@ -14,6 +14,8 @@ import {
 it("HAProxy's health check, which sends no Host header, distinguishes a ready agent from one that is not ready", async () => {
   const haproxy = await installDebian('haproxy')
   const agent = await startAgent(['--shutdown-delay', '60s'])
+  // A new agent first looks for its cluster, and is not ready until then.
+  await expect.poll(async () => (await agent.fetch('/readyz')).status).toBe(200)
   const port = await freePort()
   const file = join(temporaryFolder(), 'haproxy.cfg')
   writeFileSync(
