@@ -30,15 +30,17 @@ test('A storage keeps every acknowledged write when its process is killed while 
   const confirmed = new Set<number>()
   let next = 0
   for (let life = 0; life < (process.env.CHECK_ALL ? 5 : 2); life++) {
-    for (const number of await writeAndKill(directory, next, 150 + life * 147)) {
+    const stored = life === 1 ? 5_200 : 150 + life * 147
+    for (const number of await writeAndKill(directory, next, stored)) {
       confirmed.add(number)
     }
     const storage = await openStorage(directory)
     expect(storage.damage).toBeUndefined()
     const found = await contents(storage)
     const missing = [...confirmed].filter((number) => found[`key-${number}`]?.length !== 200)
-    expect(missing).toEqual([])
     const last = Number(found.same?.slice('key-'.length))
+    // Each batch also deletes the key that was written 5,000 batches earlier.
+    expect(missing).toEqual([...confirmed].filter((number) => number <= last - 5_000))
     expect(last).toBeGreaterThanOrEqual(Math.max(...confirmed))
     // Batches take effect whole: the meta and the entry that each of them wrote agree.
     expect(Buffer.from(storage.readMeta('sequence') ?? []).toString()).toBe(found.same)
