@@ -48,9 +48,10 @@ function chosen(some) {
 
 async function runChosen() {
   const runner = new Runner(chosen(checks).length)
-  // Beside the slow checks, those of low priority can wait for most of the run.
+  // Beside the slow checks, those of low priority can wait for most of the run. The further variants
+  // that --all adds to an ordinary suite need the longer limit too.
   const hasSlow = chosen(checks.filter(({ isSlow }) => isSlow)).length > 0
-  if (hasSlow) process.env.CHECK_TIMEOUT_MINUTES ??= '120'
+  if (hasSlow || values.all) process.env.CHECK_TIMEOUT_MINUTES ??= '120'
   if (hasSlow || values.all) process.env.CHECK_ALL = '1'
   // This overwrites an inherited value, so that a release never draws new seeds.
   process.env.CHECK_NIGHTLY = values.nightly ? '1' : ''
