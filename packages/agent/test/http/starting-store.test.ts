@@ -63,6 +63,15 @@ describe('While a running cluster may still find it, an empty agent', () => {
     expect((await call('DELETE', '/v1/kv/a')).status).toBe(200)
   })
 
+  test('checks a condition at once on a key that it has, if the query names that key', async () => {
+    const { call, copy, store } = await starting()
+    const { version } = await store.put('a/b', 'one')
+    copy.wait.mockRejectedValue(new Error('The request was delayed.'))
+    const ifMatch = { headers: { 'if-match': `"${version}"` } }
+    expect((await call('PUT', '/v1/kv/?key=a%2Fb', { ...ifMatch, body: 'two' })).status).toBe(200)
+    expect((await call('DELETE', '/v1/kv/?key=a%2Fb', ifMatch)).status).toBe(412)
+  })
+
   test('checks a put-if-absent against the keys of a member that calls after 5 s', async () => {
     const { copy, delayed, elapse, meet, open, store } = await starting()
     await (await open('b')).put('a', 'chosen')
@@ -77,6 +86,7 @@ describe('While a running cluster may still find it, an empty agent', () => {
 
   test.each([
     ['PUT', '/v1/kv/a', ifAbsent],
+    ['PUT', '/v1/kv/?key=a', ifAbsent],
     ['GET', '/v1/export', {}],
   ])('answers %s %s after 6 s if no member calls', async (...request) => {
     const { delayed, elapse } = await starting()

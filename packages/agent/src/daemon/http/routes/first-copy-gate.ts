@@ -5,8 +5,10 @@ import { lostSourceRemedy } from '../../lifecycle/lack.ts'
 import type { Replied, Route } from '../routing/route.ts'
 import type { HttpExchange, RequestHead } from '../server/exchange.ts'
 import { problemOf } from '../server/problem-reply.ts'
+import { parseQuery } from '../server/query.ts'
 import { Reply, StreamReply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
+import { requestedKey } from './kv-read.ts'
 
 const incomplete = { [incompleteHeader]: 'true' }
 
@@ -20,9 +22,10 @@ export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): 
   const copy = agent.readiness.firstCopy
   return routes.map((route) => {
     const early = async (...input: Parameters<Route['run']>): Promise<Replied> => {
-      const [exchange, { key }] = input
+      const [exchange, parameters] = input
       if (copy.holds('expiry') && hasTtl(exchange)) await copy.wait('expiry', exchange.gone)
-      const kind = kindOf(route, exchange, () => hasKey(agent, key))
+      const isKeyHere = () => hasKey(agent, requestedKey(parameters, parseQuery(exchange.search)))
+      const kind = kindOf(route, exchange, isKeyHere)
       if (kind !== undefined && copy.holds(kind)) await copy.wait(kind, exchange.gone)
       if (copy.state === 'complete') return await route.run(...input)
       try {
@@ -59,7 +62,7 @@ function hasTtl({ method, search }: HttpExchange): boolean {
 }
 
 /** The route has not validated the key yet, and `get` throws for an invalid one. */
-function hasKey({ store }: AgentServices, key = ''): boolean {
+function hasKey({ store }: AgentServices, key: string): boolean {
   try {
     return store.get(key) !== undefined
   } catch {

@@ -12,6 +12,16 @@ import { entityTag, hasTag, Reply, type StreamReply, valueReply } from '../serve
 
 type Client = Pick<RequestHead, 'header'>
 
+type NamesKey = { readonly key?: string | undefined }
+
+/**
+ * Returns the request's key: the rest of the path, or else `?key=`. The query is an alternative
+ * because browsers remove `.` and `..` from a path, even if they are percent-encoded.
+ */
+export function requestedKey(parameters: NamesKey, query: NamesKey): string {
+  return parameters.key || (query.key ?? '')
+}
+
 /** The response to a read: the value's bytes as the body, and its metadata as headers. */
 export function readAnswer(store: KeyValueStore, key: string, client: Client): Reply {
   const entry = getPacked(store, key)

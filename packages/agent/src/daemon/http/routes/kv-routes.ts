@@ -21,7 +21,7 @@ import { EventStreams } from '../server/event-streams.ts'
 import { entityTag, jsonReply, type Reply, type StreamReply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
 import { afterFirstCopy, checkCopied, checkDecidable, isConditional } from './first-copy-gate.ts'
-import { readAnswer, unknownKey, watchStream, writeConditions } from './kv-read.ts'
+import { readAnswer, requestedKey, unknownKey, watchStream, writeConditions } from './kv-read.ts'
 import { checkMapWrite } from './map-guard.ts'
 
 const defaultListLimit = 100
@@ -180,13 +180,9 @@ export function checkNotLeaving({ isLeaving }: AgentServices): void {
 
 type KeyInput = RouteInput<{ readonly key?: string | undefined }, unknown>
 
-/**
- * Returns the request's key: the rest of the path, or else `?key=`. The query is an alternative
- * because browsers remove `.` and `..` from a path, even if they are percent-encoded. A key that is
- * not 1 to 512 bytes of UTF-8 is refused as a client error, and never looked up.
- */
+/** Returns the request's key. One that is not 1 to 512 bytes of UTF-8 is refused as a client error. */
 function keyOf({ parameters, query }: KeyInput): string {
-  const key = parameters['key'] || (query.key ?? '')
+  const key = requestedKey(parameters, query)
   const bytes = Buffer.byteLength(key)
   if (bytes >= 1 && bytes <= kvLimits.keyBytes && key.isWellFormed()) return key
   const got = key.isWellFormed() ? `${bytes} bytes` : 'bytes that are not UTF-8'
