@@ -25,6 +25,8 @@ export function checkMapWrite(
 ): Promise<void> | undefined {
   const name = key.slice(0, Math.max(0, key.indexOf('/')))
   if (name === '' || inspector?.maps.hasProcesses !== true) return undefined
+  // `prefixOf` throws for a name that is not UTF-8. The store refuses such a key with a clear error.
+  if (!name.isWellFormed()) return undefined
   const refuseIfUsed = async (map: string, why: string): Promise<void> => {
     const isUsed = answers?.get(map) ?? inspector.maps.isUsed(map, askMs)
     answers?.set(map, isUsed)
