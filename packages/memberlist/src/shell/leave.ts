@@ -85,6 +85,10 @@ export class Leaving {
     const gossiped = sayGoodbye(node, timeoutMs, spentMs)
     void drain?.stopRequests()
     await gossiped
+    // A leave can take only one round trip, so a peer's message may still be arriving.
+    const { arriving } = node.exchanges
+    if (!arriving.isEmpty)
+      await within(node.clock, deadline - node.clock.now(), arriving.settled(), true)
     // Requests come last, because the others keep sending new ones until they learn of the leave.
     if (drain === undefined && requests.size === 0 && asks.isEmpty && callbacks.isFree) return
     await within(node.clock, deadline - node.clock.now(), finishCalls(node, drain), true)

@@ -1,6 +1,6 @@
-import type { Clock } from '../../clock.ts'
+import { type Clock, systemClock } from '../../clock.ts'
 import { CallbackQueue } from '../events/callback-queue.ts'
-import { RecentAsks } from './recent-asks.ts'
+import { RecentWork } from './recent-work.ts'
 
 /** The work that has begun between two calls of `settled`. */
 interface Generation {
@@ -51,7 +51,7 @@ export class UnfinishedWork {
   /** The calls of `request`, and the incoming requests whose caller still waits. */
   readonly requests = new Unfinished()
   /** The calls of `ask`. Only `leave` waits for them. */
-  readonly asks = new RecentAsks()
+  readonly asks = new RecentWork(systemClock)
   /** The handlers and `message` listeners that have yet to be called. */
   readonly callbacks: CallbackQueue
 

@@ -12,7 +12,7 @@ import { abortedError } from '../../transport/errors.ts'
 import type { AbortOptions } from '../call-options.ts'
 import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
-import type { AskGroup } from '../messaging/recent-asks.ts'
+import type { WorkGroup } from '../messaging/recent-work.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
 import { checkTimeout } from '../timeout.ts'
 import { answerWith, isSendable, type LinkAnswer, type LinkContent, logFailure } from './answers.ts'
@@ -217,7 +217,7 @@ export class MemberLinks implements AsyncDisposable {
     const { asks } = this.shared.unfinished
     return new Promise((resolve) => {
       let isSettled = false
-      let group: AskGroup | undefined
+      let group: WorkGroup | undefined
       const settle = (result: RequestResult): void => {
         isSettled = true
         resolve(result.outcome === 'value' ? toBytes(result) : undefined)

@@ -1,0 +1,67 @@
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { encodeUserStream } from '../../src/wire/user.ts'
+import { bytes, text } from './bytes.ts'
+import { settle, VirtualCluster } from './virtual-cluster.ts'
+
+const MESSAGE = encodeUserStream(bytes('late'), bytes('sender'))
+
+/** A lone member that has received all of a reliable message but its last byte. */
+async function receiving() {
+  const cluster = new VirtualCluster()
+  onTestFinished(() => cluster[Symbol.asyncDispose]())
+  const list = await cluster.start('receiver')
+  const received: string[] = []
+  list.on('message', (message) => received.push(text(message.bytes)))
+  const sender = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
+  onTestFinished(() => sender[Symbol.asyncDispose]())
+  const stream = await cluster.finish(sender.dial(list.local, { timeoutMs: 10_000 }))
+  await cluster.finish(stream.write(MESSAGE.subarray(0, -1)))
+  return { cluster, list, received, stream }
+}
+
+async function hasEnded(call) {
+  return await Promise.race([call.then(() => true), settle().then(() => false)])
+}
+
+describe('a reliable message that is still arriving', () => {
+  it('is delivered and confirmed before close() ends', async () => {
+    const { cluster, list, received, stream } = await receiving()
+    const closed = list.close()
+    await cluster.elapse(100)
+    await cluster.finish(stream.write(MESSAGE.subarray(-1)))
+    expect(await cluster.finish(stream.read())).toBeUndefined()
+    await stream.close()
+    expect(await hasEnded(closed)).toBe(true)
+    expect(received).toEqual(['late'])
+  })
+
+  it('delays a leave until 250 ms after its stream was opened at most', async () => {
+    const { cluster, list } = await receiving()
+    const left = list.leave()
+    await cluster.elapse(200)
+    expect(await hasEnded(left)).toBe(false)
+    await cluster.elapse(50)
+    expect(await hasEnded(left)).toBe(true)
+  })
+
+  it('does not delay a leave beyond its timeout', async () => {
+    const { cluster, list } = await receiving()
+    const left = list.leave({ timeoutMs: 50 })
+    await cluster.elapse(60)
+    expect(await hasEnded(left)).toBe(true)
+  })
+})
+
+it('a join that a slow delegate holds up does not delay the leave of the seed', async () => {
+  await using cluster = new VirtualCluster()
+  let isAsked = false
+  const localState = () => {
+    isAsked = true
+    return new Promise(() => {})
+  }
+  const seed = await cluster.start('seed', { delegate: { localState } })
+  const newcomer = await cluster.start('newcomer')
+  newcomer.join([`${seed.local.host}:${seed.local.port}`]).catch(() => {})
+  await cluster.until(() => isAsked)
+  expect(await hasEnded(seed.leave())).toBe(true)
+})
