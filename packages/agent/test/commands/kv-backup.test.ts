@@ -241,7 +241,8 @@ test('POST /v1/import writes the entries that pass the check for maps, whether t
 
 test('POST /v1/import reports a key that is not UTF-8 as invalid, also while an application runs', async () => {
   const { call } = await agentWith()
-  const body = `{"entries":[${partOf([{ key: '\ud800/x', value: Buffer.from('1') }]).lines}]}`
+  const { lines } = partOf([{ key: '\ud800/x', value: Buffer.from('1') }])
+  const body = `{"entries":[${lines.toString()}]}`
   const headers = { 'content-type': 'application/json' }
   const answer = await (await call('POST', '/v1/import', { body, headers })).json()
   expect(answer).toMatchObject({ keys: 0, failure: { code: 'ERR_KV_KEY' } })
