@@ -50,10 +50,16 @@ export async function debianTarball(name: string, system: DebianSystem): Promise
   return join(folder, 'root.tar')
 }
 
+/**
+ * With the date that the checks lock versions to, npm caches another form of each package's metadata
+ * than a Dockerfile's `npm ci` asks for. A lock file needs no date, so this flag removes it.
+ */
+export const WITHOUT_DATE = '--before=null'
+
 /** `node:24-slim`. Its npm is offline, with a cache that has all packages of our lock file. */
 export async function nodeImage(): Promise<BaseImage> {
   const lock = readFileSync(join(root, 'package-lock.json'))
-  const inputs = [createHash('sha256').update(lock).digest('hex')]
+  const inputs = [createHash('sha256').update(lock).digest('hex'), WITHOUT_DATE]
   const overlay = await cached('image-overlay', inputs, async (folder) => {
     rmSync(folder, { recursive: true, force: true })
     await addNode(folder)
@@ -90,7 +96,7 @@ async function fillCache(cache: string): Promise<void> {
   const scratch = `${cache}-install`
   const tracked = await runOutside(['git', 'ls-files', '*package.json', 'package-lock.json'])
   for (const file of tracked.split('\n')) cpSync(join(root, file), join(scratch, file))
-  const quiet = ['--no-audit', '--no-fund', '--loglevel=error']
-  await runOutside(['npm', 'ci', '--ignore-scripts', '--cache', cache, ...quiet], scratch)
+  const flags = [WITHOUT_DATE, '--no-audit', '--no-fund', '--loglevel=error']
+  await runOutside(['npm', 'ci', '--ignore-scripts', '--cache', cache, ...flags], scratch)
   rmSync(scratch, { recursive: true })
 }

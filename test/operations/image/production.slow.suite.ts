@@ -7,6 +7,7 @@ import { beforeAll, expect, it } from 'vitest'
 import { type Answer, Chatter, call, logIn, signUp } from '../../applications/production/traffic.ts'
 import { blockOf, more, repeat } from '../../applications/shutdown/pages.ts'
 import { root, runOutside, until } from '../../support/index.ts'
+import { WITHOUT_DATE } from './base-image.ts'
 import { type Client, type Engine, startEngine } from './engine.ts'
 import { buildStandIns, serverSystem } from './stand-ins.ts'
 
@@ -31,7 +32,7 @@ async function install(): Promise<void> {
   const flags = ['--omit=dev', '--no-audit', '--cache', NPM_CACHE]
   await npm('install', '--package-lock-only', ...flags)
   // The Dockerfile's `npm ci` can ask for other documents than `npm install` has cached.
-  await npm('ci', ...flags)
+  await npm('ci', WITHOUT_DATE, ...flags)
 }
 
 const replicas = async () => (await compose('ps', '--quiet', 'chat')).split('\n')
