@@ -82,13 +82,15 @@ export class Leaving {
     if (last.length > 0) spentMs += Math.max(...(await Promise.all(last)))
     const links = this.servingLinks()
     const drain = links && new Drain(node, links, deadline)
+    const hasPeers = node.engine.hasLivePeers
     const gossiped = sayGoodbye(node, timeoutMs, spentMs)
     void drain?.stopRequests()
     await gossiped
-    // A leave can take only one round trip, so a peer's message may still be arriving.
+    // A leave can take only one round trip, so a peer's messages may still be arriving. The streams
+    // of a burst are accepted one after another, so the wait includes those that open meanwhile.
     const { arriving } = node.exchanges
-    if (!arriving.isEmpty)
-      await within(node.clock, deadline - node.clock.now(), arriving.settled(), true)
+    if (hasPeers && !arriving.isEmpty)
+      await within(node.clock, deadline - node.clock.now(), arriving.drained(), true)
     // Requests come last, because the others keep sending new ones until they learn of the leave.
     if (drain === undefined && requests.size === 0 && asks.isEmpty && callbacks.isFree) return
     await within(node.clock, deadline - node.clock.now(), finishCalls(node, drain), true)

@@ -5,18 +5,26 @@ import { settle, VirtualCluster } from './virtual-cluster.ts'
 
 const MESSAGE = encodeUserStream(bytes('late'), bytes('sender'))
 
-/** A lone member that has received all of a reliable message but its last byte. */
-async function receiving() {
+/** A member, and a function that sends it all of a reliable message but the last byte. */
+async function receiver(peers = ['a', 'b', 'c', 'd', 'e']) {
   const cluster = new VirtualCluster()
   onTestFinished(() => cluster[Symbol.asyncDispose]())
-  const list = await cluster.start('receiver')
+  const [list] = await cluster.startAll(['receiver', ...peers])
+  await cluster.elapse(1_000)
   const received: string[] = []
   list.on('message', (message) => received.push(text(message.bytes)))
   const sender = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
   onTestFinished(() => sender[Symbol.asyncDispose]())
-  const stream = await cluster.finish(sender.dial(list.local, { timeoutMs: 10_000 }))
-  await cluster.finish(stream.write(MESSAGE.subarray(0, -1)))
-  return { cluster, list, received, stream }
+  const begin = async () => {
+    const stream = await cluster.finish(sender.dial(list.local, { timeoutMs: 10_000 }))
+    await cluster.finish(stream.write(MESSAGE.subarray(0, -1)))
+    return async () => {
+      await cluster.finish(stream.write(MESSAGE.subarray(-1)))
+      expect(await cluster.finish(stream.read())).toBeUndefined()
+      await stream.close()
+    }
+  }
+  return { cluster, list, received, begin }
 }
 
 async function hasEnded(call) {
@@ -25,18 +33,31 @@ async function hasEnded(call) {
 
 describe('a reliable message that is still arriving', () => {
   it('is delivered and confirmed before close() ends', async () => {
-    const { cluster, list, received, stream } = await receiving()
+    const { cluster, list, received, begin } = await receiver()
+    const finish = await begin()
     const closed = list.close()
     await cluster.elapse(100)
-    await cluster.finish(stream.write(MESSAGE.subarray(-1)))
-    expect(await cluster.finish(stream.read())).toBeUndefined()
-    await stream.close()
+    await finish()
     expect(await hasEnded(closed)).toBe(true)
     expect(received).toEqual(['late'])
   })
 
+  it('is delivered if its stream opens while close() waits for an earlier one', async () => {
+    const { cluster, list, received, begin } = await receiver()
+    const finishFirst = await begin()
+    const closed = list.close()
+    await cluster.elapse(100)
+    const finishSecond = await begin()
+    await finishFirst()
+    expect(await hasEnded(closed)).toBe(false)
+    await finishSecond()
+    expect(await hasEnded(closed)).toBe(true)
+    expect(received).toEqual(['late', 'late'])
+  })
+
   it('delays a leave until 250 ms after its stream was opened at most', async () => {
-    const { cluster, list } = await receiving()
+    const { cluster, list, begin } = await receiver()
+    await begin()
     const left = list.leave()
     await cluster.elapse(200)
     expect(await hasEnded(left)).toBe(false)
@@ -44,11 +65,29 @@ describe('a reliable message that is still arriving', () => {
     expect(await hasEnded(left)).toBe(true)
   })
 
-  it('does not delay a leave beyond its timeout', async () => {
-    const { cluster, list } = await receiving()
-    const left = list.leave({ timeoutMs: 50 })
-    await cluster.elapse(60)
+  it('delays a leave by 250 ms at most, although further streams keep opening', async () => {
+    const { cluster, list, begin } = await receiver()
+    await begin()
+    const left = list.leave()
+    await cluster.elapse(200)
+    await begin()
+    expect(await hasEnded(left)).toBe(false)
+    await cluster.elapse(100)
     expect(await hasEnded(left)).toBe(true)
+  })
+
+  it('does not delay a leave beyond its timeout', async () => {
+    const { cluster, list, begin } = await receiver()
+    await begin()
+    const left = list.leave({ timeoutMs: 100 })
+    await cluster.elapse(110)
+    expect(await hasEnded(left)).toBe(true)
+  })
+
+  it('does not delay the leave of a member without peers', async () => {
+    const { list, begin } = await receiver([])
+    await begin()
+    expect(await hasEnded(list.leave())).toBe(true)
   })
 })
 

@@ -55,6 +55,14 @@ export class RecentWork {
     await Promise.all(waits)
   }
 
+  /** Like `settled`, but also waits for the work that begins meanwhile, for `GRACE_MS` in all. */
+  async drained(): Promise<void> {
+    const drain = async (): Promise<void> => {
+      while (!this.isEmpty) await this.settled()
+    }
+    await within(this.clock, GRACE_MS, drain(), true)
+  }
+
   private awaited(now: number): WorkGroup[] {
     return this.groups.filter(({ running, deadline }) => running > 0 && deadline > now)
   }
