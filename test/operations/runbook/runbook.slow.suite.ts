@@ -7,6 +7,7 @@ import type {
   VerdictJson,
   ViewJson,
 } from '../../../packages/agent/src/contract/diagnosis-schemas.ts'
+import { warningLastsMs } from '../../../packages/agent/src/daemon/diagnosis/report.ts'
 import { createNetwork, installDebian, root, until as waitFor } from '../../support/index.ts'
 import { settle } from '../chaos/settle.ts'
 import { SUBNET, World } from '../chaos/world/world.ts'
@@ -17,6 +18,8 @@ import { type Line, names, operator, type Scene, scenesIn } from './scenes.ts'
 
 const patienceMs = 75_000
 const settledMs = 5_000
+/** The default of `tcpTimeoutMs`, and a second for the ping that follows a failed push/pull. */
+const dialMs = 11_000
 
 const logs = join(root, '.cache/runbook')
 const network = await createNetwork(SUBNET)
@@ -81,10 +84,20 @@ async function play(scene: Scene): Promise<string> {
     told.push(await type(line, verdict))
     if (process.env['SHOW']) console.log(told.at(-1))
   }
-  if (scene.lasts === undefined) {
-    await calm()
-  }
+  if (scene.lasts === undefined) await recover()
   return told.join('\n')
+}
+
+/**
+ * A connection that was dialled during a fault can time out after the repair. The doctor then shows
+ * that warning as a notice, which must not appear in the next scene's transcript.
+ */
+async function recover(): Promise<void> {
+  await calm()
+  await sleep(dialMs)
+  const hasNoNotice = async (): Promise<true | undefined> =>
+    (await api.json<ViewJson>('/v1/view'))?.notices?.length === 0 ? true : undefined
+  await until('the notices have expired', hasNoNotice, warningLastsMs + patienceMs)
 }
 
 /** Then members are late, or come and go by themselves, which is none of the scene's doing. */
@@ -113,9 +126,13 @@ function calm(): Promise<true> {
   return until('all is well again', async () => ((await look())?.length === 0 ? true : undefined))
 }
 
-async function until<Found>(what: string, find: () => Promise<Found | undefined>): Promise<Found> {
+async function until<Found>(
+  what: string,
+  find: () => Promise<Found | undefined>,
+  timeoutMs = patienceMs,
+): Promise<Found> {
   try {
-    return await waitFor(what, () => find().catch(() => undefined), patienceMs)
+    return await waitFor(what, () => find().catch(() => undefined), timeoutMs)
   } catch (cause) {
     throw new Error(`The doctor says ${JSON.stringify(await look())}`, { cause })
   }
