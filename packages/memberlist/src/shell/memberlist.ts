@@ -8,7 +8,7 @@ import type { LinkSecurity } from '../links/sockets/secrets.ts'
 import type { Optional } from '../optional.ts'
 import { endpointText, isWildcardHost } from '../transport/address.ts'
 import { abortedError, untilAborted } from '../transport/errors.ts'
-import type { Endpoint, Transport } from '../transport/transport.ts'
+import type { Endpoint } from '../transport/transport.ts'
 import { Keyring } from '../wire/keyring.ts'
 import { messageBudget } from '../wire/packet-security.ts'
 import type { Speaks } from '../wire/speaks.ts'
@@ -35,6 +35,7 @@ import {
   advertised,
   checkMeta,
   fitted,
+  givenTransport,
   joinPort,
   metaRoom,
   named,
@@ -109,7 +110,7 @@ export class Memberlist implements AsyncDisposable {
     environment: MemberEnvironment,
     options: CreateOptions,
   ): Promise<Memberlist> {
-    let transport: Transport | undefined = options.transport
+    let transport = givenTransport(options)
     try {
       const checked = prepare(options)
       const meta = await startingMeta(options)

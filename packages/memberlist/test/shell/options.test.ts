@@ -117,6 +117,10 @@ describe('validating options in Memberlist.create', () => {
     ['a network that is none', { cidrsAllowed: ['10.0.0.0'] }, 'ERR_CONFIG', '"10.0.0.0"'],
     ['a network that is no text', { cidrsAllowed: [7] }, 'ERR_CONFIG', '"7" is not a network'],
     ['networks that are no list', { cidrsAllowed: '10.0.0.0/8' }, 'ERR_CONFIG', 'cidrsAllowed'],
+    ['a transport without await', { transport: Promise.resolve() }, 'ERR_CONFIG', 'type Promise'],
+    ['a function as the transport', { transport: () => {} }, 'ERR_CONFIG', 'is a function'],
+    ['the name of a transport', { transport: 'tcp' }, 'ERR_CONFIG', 'transport is "tcp"'],
+    ['false as the transport', { transport: false }, 'ERR_CONFIG', 'transport is false'],
   ]
 
   it.each(cases)('refuses %s', async (_what, options, code, words) => {

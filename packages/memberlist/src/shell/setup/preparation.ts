@@ -65,6 +65,16 @@ export function prepare(options: CreateOptions): Checked {
 }
 
 /**
+ * Returns the custom transport, if there is one. It is checked before the other options, because a
+ * member that fails to start closes its transport.
+ * @throws MemberlistError ERR_CONFIG if it is something else, such as a promise or a function
+ */
+export function givenTransport({ transport }: CreateOptions): Transport | undefined {
+  if (transport == null || typeof transport.start === 'function') return transport
+  throw badSetting('transport', transport, 'a transport that is already open')
+}
+
+/**
  * Completes the options with the member's name. The default name includes the port, so that several
  * members can run on one host.
  */
