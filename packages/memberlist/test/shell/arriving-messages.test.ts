@@ -38,6 +38,7 @@ describe('a reliable message that is still arriving', () => {
     const closed = list.close()
     await cluster.elapse(100)
     await finish()
+    await cluster.elapse(50)
     expect(await hasEnded(closed)).toBe(true)
     expect(received).toEqual(['late'])
   })
@@ -49,8 +50,10 @@ describe('a reliable message that is still arriving', () => {
     await cluster.elapse(100)
     const finishSecond = await begin()
     await finishFirst()
+    await cluster.elapse(50)
     expect(await hasEnded(closed)).toBe(false)
     await finishSecond()
+    await cluster.elapse(50)
     expect(await hasEnded(closed)).toBe(true)
     expect(received).toEqual(['late', 'late'])
   })
@@ -88,6 +91,65 @@ describe('a reliable message that is still arriving', () => {
     const { list, begin } = await receiver([])
     await begin()
     expect(await hasEnded(list.leave())).toBe(true)
+  })
+})
+
+describe('a member that closes', () => {
+  async function sixMembers() {
+    const cluster = new VirtualCluster()
+    onTestFinished(() => cluster[Symbol.asyncDispose]())
+    const [list, sender] = await cluster.startAll(['receiver', 'sender', 'a', 'b', 'c', 'd'])
+    await cluster.elapse(1_000)
+    const received: string[] = []
+    list.on('message', (message) => received.push(text(message.bytes)))
+    const { local } = list
+    return { cluster, list, received, send: (what) => sender.sendReliable(local, what) }
+  }
+
+  it('gets the whole of a burst that its sender sends in waves', async () => {
+    const { cluster, list, received, send } = await sixMembers()
+    list.once('message', () => void list.close())
+    await cluster.finish(Promise.all(Array.from({ length: 50 }, () => send('burst'))))
+    expect(received).toHaveLength(50)
+  })
+
+  it('gets messages that follow each other with pauses of 20 ms', async () => {
+    const { cluster, list, received, send } = await sixMembers()
+    const closed = list.close()
+    for (const what of ['one', 'two', 'three', 'four']) {
+      await cluster.elapse(20)
+      await cluster.finish(send(what))
+    }
+    await cluster.finish(closed)
+    expect(received).toEqual(['one', 'two', 'three', 'four'])
+  })
+
+  it('needs 25 ms if no message arrives', async () => {
+    const { cluster, list } = await sixMembers()
+    const closed = list.close()
+    await cluster.elapse(25)
+    expect(await hasEnded(closed)).toBe(true)
+  })
+
+  it('waits no longer because of a stream that carries no message', async () => {
+    const { cluster, list } = await sixMembers()
+    const newcomer = await cluster.start('newcomer')
+    const closed = list.close()
+    await cluster.finish(newcomer.join([`${list.local.host}:${list.local.port}`]))
+    await cluster.elapse(25)
+    expect(await hasEnded(closed)).toBe(true)
+  })
+
+  it('waits no longer after a goodbye that took over 25 ms', async () => {
+    await using cluster = new VirtualCluster()
+    const [list, last] = await cluster.startAll(['first', 'last'])
+    await cluster.elapse(1_000)
+    const left = list.leave()
+    await cluster.elapse(30)
+    expect(await hasEnded(left)).toBe(false)
+    void last.close()
+    await cluster.elapse(1)
+    expect(await hasEnded(left)).toBe(true)
   })
 })
 

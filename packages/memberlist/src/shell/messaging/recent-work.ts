@@ -4,7 +4,7 @@ import { type Clock, within } from '../../clock.ts'
  * An `ask` may have no timeout, and a peer may never finish its stream. So `leave` waits for such
  * work only this long after its start.
  */
-const GRACE_MS = 250
+export const GRACE_MS = 250
 
 /** The work that began in one millisecond. It shares a counter, so that a burst stays cheap. */
 export interface WorkGroup {
@@ -53,14 +53,6 @@ export class RecentWork {
       return within(this.clock, group.deadline - now, ended, true)
     })
     await Promise.all(waits)
-  }
-
-  /** Like `settled`, but also waits for the work that begins meanwhile, for `GRACE_MS` in all. */
-  async drained(): Promise<void> {
-    const drain = async (): Promise<void> => {
-      while (!this.isEmpty) await this.settled()
-    }
-    await within(this.clock, GRACE_MS, drain(), true)
   }
 
   private awaited(now: number): WorkGroup[] {

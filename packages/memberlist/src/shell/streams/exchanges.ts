@@ -52,6 +52,8 @@ export class Exchanges {
   readonly otherLabels: Uint8Array[] = []
   /** The incoming streams that may carry a user message. `leave` waits for them. */
   readonly arriving: RecentWork
+  /** How many user messages have arrived whole on such streams. */
+  arrived = 0
   private readonly parts: Parts
   private readonly stateTransfer: StateTransfer
   private readonly tunnel: Tunnel
@@ -94,6 +96,7 @@ export class Exchanges {
       if (!mayBeUserMessage) this.arriving.end(group)
       limited.isTrusted = true
       await this.answer(limited, message)
+      if (mayBeUserMessage) this.arrived++
       this.limiter.remove(limited)
       await stream.close()
     } catch (error) {
