@@ -72,6 +72,8 @@ export class Serf implements AsyncDisposable {
   private readonly reaper: NodeJS.Timeout
   /** A function for each running `wait`, which `shutdown` calls to end that wait early. */
   private readonly waits = new Set<() => void>()
+  /** A function for each running `spread`, which ends that wait when the last peer has gone. */
+  private readonly spreading = new Set<() => void>()
   private joins = 0
   private left: Promise<void> | undefined
   private isShutDown = false
@@ -376,6 +378,7 @@ export class Serf implements AsyncDisposable {
     else if ((type === 'leave' || type === 'fail') && !event.member.local) {
       this.engine.members.gone(performance.now(), event.member.name, type === 'leave')
       this.engine.outbox.release()
+      if (this.spreading.size > 0 && !this.hasPeers) for (const end of this.spreading) end()
     }
   }
 
@@ -460,9 +463,17 @@ export class Serf implements AsyncDisposable {
     }
   }
 
+  /** Waits until the intent has been gossiped, or until no peer is left who could receive it. */
   private async spread(intent: Uint8Array, timeoutMs: number): Promise<void> {
     const { finished } = this.memberlist.broadcast(intent)
-    if (this.hasPeers) await this.wait(timeoutMs, finished)
+    if (!this.hasPeers) return
+    let end = (): void => undefined
+    const alone = new Promise<void>((resolve) => {
+      end = resolve
+    })
+    this.spreading.add(end)
+    await this.wait(timeoutMs, Promise.race([finished, alone]))
+    this.spreading.delete(end)
   }
 
   /** Resolves after `timeoutMs`, at shutdown, or when `sooner` resolves, whichever comes first. */

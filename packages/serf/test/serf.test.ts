@@ -116,6 +116,20 @@ test('leave() sends its intent to every member directly, ahead of the leave of m
   expect(await statusAtLeave).toBe('leaving')
 })
 
+test('leave() waits for the gossip of its intent until the last peer has gone', async () => {
+  const [a, b] = await pair()
+  const c = await member('c')
+  await Promise.all([next(b, 'member-join'), c.join([`127.0.0.1:${b.local.port}`])])
+  vi.spyOn(b.memberlist, 'broadcast').mockReturnValue({ finished: new Promise(() => undefined) })
+  const leave = vi.spyOn(b.memberlist, 'leave')
+  const left = b.leave({ timeoutMs: 3_600_000 })
+  await Promise.all([next(b, 'member-leave'), a.close()])
+  expect(leave).not.toHaveBeenCalled()
+  await c.close()
+  await left
+  expect(leave).toHaveBeenCalledOnce()
+})
+
 test('leave() only gossips its intent in a cluster of more than 100', async () => {
   const [a, b] = await pair()
   const members = [b.memberlist.local, ...Array(100).fill(a.memberlist.local)]
