@@ -3,7 +3,7 @@ import { MemberlistError } from '../errors.ts'
 import type { LinkNode } from '../links/sockets/link-node.ts'
 import { untilGossiped } from './gossiped.ts'
 import type { Joiner } from './join/joiner.ts'
-import { startLinger } from './linger.ts'
+import { linger } from './linger.ts'
 import type { MemberlistNode } from './node.ts'
 import { Drain } from './requests/drain.ts'
 
@@ -83,11 +83,11 @@ export class Leaving {
     if (last.length > 0) spentMs += Math.max(...(await Promise.all(last)))
     const links = this.servingLinks()
     const drain = links && new Drain(node, links, deadline)
-    const linger = node.engine.hasLivePeers ? startLinger(node) : undefined
+    const hasPeers = node.engine.hasLivePeers
     const gossiped = sayGoodbye(node, timeoutMs, spentMs)
     void drain?.stopRequests()
-    await gossiped
-    if (linger) await within(node.clock, deadline - node.clock.now(), linger(), true)
+    if (hasPeers) await Promise.all([gossiped, linger(node, gossiped, deadline - node.clock.now())])
+    else await gossiped
     // Requests come last, because the others keep sending new ones until they learn of the leave.
     if (drain === undefined && requests.size === 0 && asks.isEmpty && callbacks.isFree) return
     await within(node.clock, deadline - node.clock.now(), finishCalls(node, drain), true)

@@ -1,3 +1,4 @@
+import { type CancelTimer, within } from '../clock.ts'
 import { GRACE_MS } from './messaging/recent-work.ts'
 import type { MemberlistNode } from './node.ts'
 
@@ -9,20 +10,34 @@ const QUIET_MS = 25
  * take a single round trip, and a sender opens further streams only after earlier ones have ended.
  * So the member waits for a whole period without a reliable message, for `GRACE_MS` at most.
  *
- * Call this function when the goodbye begins, and its result when the goodbye has ended. The first
- * period runs between the two calls, so it adds nothing to a slow goodbye.
+ * The first period and the limit start with the goodbye. So they add little to a slow goodbye, and
+ * a test with fake timers can end the whole wait in one step.
  */
-export function startLinger({ clock, exchanges }: MemberlistNode): () => Promise<void> {
-  const nextPeriod = (): Promise<void> => new Promise((resolve) => clock.after(QUIET_MS, resolve))
-  let { arrived } = exchanges
-  const firstPeriod = nextPeriod()
-  return async () => {
-    await firstPeriod
-    // The loop counts periods, because a test can fake the timers and leave the clock real.
-    for (let periods = 1; periods < GRACE_MS / QUIET_MS; periods++) {
-      if (exchanges.arrived === arrived && exchanges.arriving.isEmpty) return
-      arrived = exchanges.arrived
-      await nextPeriod()
+export async function linger(
+  { clock, exchanges }: MemberlistNode,
+  goodbye: Promise<void>,
+  timeoutMs: number,
+): Promise<void> {
+  let cancelLimit: CancelTimer | undefined
+  // The limit is a chain of timers, so that a blocked event loop uses up only one period of it.
+  const limit = new Promise<void>((resolve) => {
+    const countDown = (leftMs: number): void => {
+      if (leftMs > 0) cancelLimit = clock.after(QUIET_MS, () => countDown(leftMs - QUIET_MS))
+      else resolve()
+    }
+    countDown(GRACE_MS)
+  })
+  let isOver = false
+  const untilQuiet = async (): Promise<void> => {
+    while (!isOver) {
+      const { arrived, arriving } = exchanges
+      await Promise.all([goodbye, new Promise<void>((resolve) => clock.after(QUIET_MS, resolve))])
+      await arriving.settled()
+      if (exchanges.arrived === arrived && arriving.isEmpty) return
     }
   }
+  await within(clock, timeoutMs, Promise.race([limit, untilQuiet()]), true).finally(() => {
+    isOver = true
+    cancelLimit?.()
+  })
 }

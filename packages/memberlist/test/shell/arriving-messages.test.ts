@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { encodeUserStream } from '../../src/wire/user.ts'
 import { bytes, text } from './bytes.ts'
 import { settle, VirtualCluster } from './virtual-cluster.ts'
@@ -58,6 +58,32 @@ describe('a reliable message that is still arriving', () => {
     expect(received).toEqual(['late', 'late'])
   })
 
+  it('is delivered if its stream opens while close() waits for one without a message', async () => {
+    const { cluster, list, received, begin } = await receiver()
+    await using prober = await cluster.network.transport({ host: '10.0.0.10', port: 7946 })
+    const probe = await cluster.finish(prober.dial(list.local, { timeoutMs: 10_000 }))
+    const closed = list.close()
+    await cluster.elapse(30)
+    const finish = await begin()
+    await probe.close()
+    await cluster.elapse(10)
+    await finish()
+    await cluster.finish(closed)
+    expect(received).toEqual(['late'])
+  })
+
+  it('is delivered if its stream opens late in a slow goodbye', async () => {
+    const { cluster, list, received, begin } = await receiver(['last'])
+    const closed = list.close()
+    await cluster.elapse(30)
+    const finish = await begin()
+    void cluster.members[1].close()
+    await cluster.elapse(10)
+    await finish()
+    await cluster.finish(closed)
+    expect(received).toEqual(['late'])
+  })
+
   it('delays a leave until 250 ms after its stream was opened at most', async () => {
     const { cluster, list, begin } = await receiver()
     await begin()
@@ -94,6 +120,19 @@ describe('a reliable message that is still arriving', () => {
   })
 })
 
+it('needs no further timer for a stream that turns out to carry no message', async () => {
+  await using cluster = new VirtualCluster()
+  const [list] = await cluster.startAll(['receiver', 'a', 'b', 'c', 'd', 'e'])
+  await cluster.elapse(1_000)
+  await using prober = await cluster.network.transport({ host: '10.0.0.9', port: 7946 })
+  const stream = await cluster.finish(prober.dial(list.local, { timeoutMs: 10_000 }))
+  const left = list.leave()
+  await cluster.elapse(30)
+  expect(await hasEnded(left)).toBe(false)
+  await stream.close()
+  expect(await hasEnded(left)).toBe(true)
+})
+
 describe('a member that closes', () => {
   async function sixMembers() {
     const cluster = new VirtualCluster()
@@ -122,6 +161,38 @@ describe('a member that closes', () => {
     }
     await cluster.finish(closed)
     expect(received).toEqual(['one', 'two', 'three', 'four'])
+  })
+
+  it('ends after one step of fake timers, although a message has arrived meanwhile', async () => {
+    const { cluster, list, send } = await sixMembers()
+    const closed = list.close()
+    await cluster.finish(send('last'))
+    vi.advanceTimersByTime(1_000)
+    expect(await hasEnded(closed)).toBe(true)
+  })
+
+  it('stops its timers at the limit, although messages keep arriving', async () => {
+    const { cluster, list, send } = await sixMembers()
+    const left = list.leave()
+    for (let step = 0; step < 30; step++) await cluster.finish(send('more'))
+    expect(await hasEnded(left)).toBe(true)
+    const setTimer = vi.spyOn(globalThis, 'setTimeout')
+    for (let step = 0; step < 10; step++) await cluster.finish(send('more'))
+    const delays = setTimer.mock.calls.map(([, delayMs]) => delayMs)
+    setTimer.mockRestore()
+    expect(delays).not.toContain(25)
+  })
+
+  it('gets the rest of a burst after its event loop was blocked for 300 ms', async () => {
+    const { cluster, list, received, send } = await sixMembers()
+    const closed = list.close()
+    await cluster.finish(send('before'))
+    // After a jump, every due timer runs once, and the timers that it sets start late.
+    setTimeout.clock.jump(300)
+    await settle()
+    await cluster.finish(send('after'))
+    await cluster.finish(closed)
+    expect(received).toEqual(['before', 'after'])
   })
 
   it('needs 25 ms if no message arrives', async () => {
