@@ -179,7 +179,9 @@ describe('a member that closes', () => {
     const setTimer = vi.spyOn(globalThis, 'setTimeout')
     for (let step = 0; step < 10; step++) await cluster.finish(send('more'))
     const delays = setTimer.mock.calls.map(([, delayMs]) => delayMs)
-    setTimer.mockRestore()
+    // After `mockRestore()`, Vitest still remembers the spy. The `restoreAllMocks()` of a later
+    // file would then replace the real `setTimeout` with this test's fake one.
+    vi.restoreAllMocks()
     expect(delays).not.toContain(25)
   })
 
