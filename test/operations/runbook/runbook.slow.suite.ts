@@ -69,7 +69,8 @@ async function play(scene: Scene): Promise<string> {
   const verdict = await until(`the doctor finds ${scene.code}`, async () => {
     const verdicts = await look()
     const [only] = verdicts ?? []
-    return verdicts?.length === 1 && only?.code === scene.code ? only : undefined
+    const isFound = verdicts?.length === 1 && only?.code === scene.code
+    return isFound && only.agree >= (scene.witnesses ?? 0) ? only : undefined
   })
   const alert = await until(`an alert for ${scene.code}`, () => alerts.firing(scene.code))
   console.log(`  ${verdict.text} ${alert} fires.`)

@@ -22,6 +22,8 @@ export interface Scene {
   readonly lines: readonly Line[]
   /** The doctor goes on to tell of it for a while: it comes last. */
   readonly lasts?: true
+  /** How many members must report the problem before the operator looks. */
+  readonly witnesses?: number
 }
 
 export const operator = 'web-1'
@@ -140,6 +142,9 @@ export function scenesIn(
     flaps: {
       code: 'flaps',
       lasts: true,
+      // Earlier scenes leave some members with more suspicions than others. If only one member has
+      // counted enough of them, the doctor names that member, which the transcript does not show.
+      witnesses: 2,
       strike: async (signal) => {
         while (!signal.aborted) {
           member.signal('SIGSTOP')
