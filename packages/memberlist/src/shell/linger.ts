@@ -8,10 +8,11 @@ const QUIET_MS = 25
 /**
  * Keeps a leaving member open for the messages that its peers are still sending. The goodbye can
  * take a single round trip, and a sender opens further streams only after earlier ones have ended.
- * So the member waits for a whole period without a reliable message, for `GRACE_MS` at most.
+ * So the member waits for a whole period without a reliable message. The limit is `GRACE_MS`, or
+ * longer on a busy thread, whose timers fire late.
  *
- * The first period and the limit start with the goodbye. So they add little to a slow goodbye, and
- * a test with fake timers can end the whole wait in one step.
+ * The first period and the limit start with the goodbye, so they add little to a slow goodbye. One
+ * later step of fake timers also ends the wait, if that step runs the timers that other timers set.
  */
 export async function linger(
   { clock, exchanges }: MemberlistNode,
