@@ -1,6 +1,9 @@
 import { share } from '../codec/values.ts'
+import { HearsayError } from '../common/errors.ts'
 import { anything, either, number, oneOf, text, tuple } from '../common/shapes.ts'
 import { Condition, sleep } from '../common/timing.ts'
+import { WarningInterval } from '../common/warning-interval.ts'
+import { listNames } from '../node/health.ts'
 import { type Change, type Listing, MemberState } from '../node/members/member-state.ts'
 import { isChange } from '../node/members/member-state-wire.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -22,6 +25,11 @@ const READ = 'hearsay:presence:read'
  */
 const CHANGED = 'hearsay:presence:changed'
 const isChanged = tuple(text, either(isChange, oneOf(null)))
+/**
+ * In place of a presence's name, which is never empty, this says that the reader may have missed
+ * changes in every presence. Releases up to 0.13 ignore such a notice.
+ */
+const EVERY = ''
 const RETRY_MS = 1_000
 /** The longest time that `ready` waits for a process that is stuck or unreachable. */
 const READY_MS = 2_000
@@ -65,6 +73,7 @@ export class OnDemand {
   private readonly trackers = new Map<string, Set<string>>()
   private readonly copies = new Map<string, MemberState>()
   private readonly synced: Condition
+  private readonly warnings = new WarningInterval()
   private generation = 0
 
   constructor(node: ClusterNode, host: OnDemandHost) {
@@ -77,6 +86,10 @@ export class OnDemand {
     node.departures.add((member) => {
       for (const { readers } of this.rooms.values()) readers.delete(member)
     })
+    // A reader that we declared failed may have noticed nothing, and would then never subscribe
+    // again. Asking every member that joins works after an absence of any length, and needs no
+    // record of the members that never return.
+    node.membership.on('join', ({ member }) => this.askToReadAgain(member.name))
     node.requests.handle(READ, tuple(text, text), ([name, after], { from }) => {
       const room = this.rooms.get(name)
       const listing = room?.state.listing(after)
@@ -85,7 +98,8 @@ export class OnDemand {
     })
     node.requests.handle(CHANGED, isChanged, ([name, change], { from }) => {
       const copy = this.copies.get(name)
-      if (change === null) copy?.missed(from)
+      if (name === EVERY) for (const each of this.copies.values()) each.missed(from)
+      else if (change === null) copy?.missed(from)
       else copy?.receive(from, share(change) as Change)
     })
   }
@@ -119,11 +133,20 @@ export class OnDemand {
     for (const member of this.trackers.get(name) ?? []) this.copyOf(name).present(member)
   }
 
-  /** Resolves when the keys of every process have arrived, or after `READY_MS`. */
+  /** Resolves when the keys of every process have arrived, or with a warning after `READY_MS`. */
   async ready(name: string): Promise<void> {
-    const hasArrived = (member: string): boolean =>
-      this.copies.get(name)?.instanceOf(member) !== undefined
-    await this.synced.until(() => [...(this.trackers.get(name) ?? [])].every(hasArrived), READY_MS)
+    const { node } = this
+    const missing = (): string[] =>
+      [...(this.trackers.get(name) ?? [])].filter(
+        (member) => this.copies.get(name)?.instanceOf(member) === undefined,
+      )
+    const isComplete = await this.synced.until(() => missing().length === 0, READY_MS)
+    if (isComplete || node.isClosed || !this.warnings.admit(node.clock.now())) return
+    node.logger.warn(
+      `ready() of the presence "${name}" has stopped waiting for ${listNames(missing())} after ` +
+        `${READY_MS / 1_000} s, so list() lacks the keys that are tracked there. ` +
+        'The event `change` reports them when they arrive.',
+    )
   }
 
   stop(): void {
@@ -194,6 +217,26 @@ export class OnDemand {
       this.host.update(`${member} ${id}`, value, former),
     )
     return state
+  }
+
+  /**
+   * Tells a member to fetch our keys again. We repeat this until it answers or is gone, or until we
+   * track no keys. An agent answers that it has no handler.
+   */
+  private async askToReadAgain(member: string): Promise<void> {
+    const { node } = this
+    const isNeeded = (): boolean =>
+      this.rooms.size > 0 &&
+      !node.isClosed &&
+      node.membership.peers.some(({ name }) => name === member)
+    while (isNeeded()) {
+      const hasAnswered = await node.requests.transfer(member, CHANGED, [EVERY, null]).then(
+        () => true,
+        (error: unknown) => error instanceof HearsayError && error.code === 'ERR_NO_HANDLER',
+      )
+      if (hasAnswered) return
+      await sleep(node.clock, RETRY_MS)
+    }
   }
 
   /**

@@ -121,7 +121,7 @@ export class Presence<Meta = unknown> {
 
   /**
    * Resolves when the keys that other processes track with `onDemand` have arrived. It waits at
-   * most 2 s for a process that does not answer.
+   * most 2 s for a process that does not answer, and then logs a warning.
    */
   ready(): Promise<void> {
     return this.host.ready()

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Cluster, Presence, PresenceChange } from '../../src/index.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { createTestNetwork, type TestNetwork } from '../../src/testing.ts'
@@ -163,6 +163,7 @@ describe.each([false, true])('presence metadata, with `onDemand: %s`,', (onDeman
 describe('presence keys that are tracked on demand', () => {
   const keysOf = (presence: Presence) => presence.list().map(({ key }) => key)
   const onDemand = { onDemand: true, graceMs: 0 }
+  const NOTICE = 'hearsay:presence:changed'
 
   it('are sent only to the processes that have opened the presence', { tags: 'slow' }, async () => {
     await using world = new Deployment(1)
@@ -224,6 +225,128 @@ describe('presence keys that are tracked on demand', () => {
     other.presence('lobby', onDemand).track('ann', 0)
     await other.topic('news').publish(1)
     expect(await heard).toEqual(['ann'])
+  })
+
+  describe('after the tracker has declared a paused reader failed', { tags: 'slow' }, () => {
+    async function declareFailed(world: Deployment, pauseMs: number) {
+      const all = []
+      while (all.length < 3) all.push(await world.join())
+      const [tracker, reader] = all
+      const [lobby, read] = all.map(({ cluster }) => cluster.presence('lobby', onDemand))
+      const untrack = lobby.track('ann', 0)
+      lobby.track('bob', 0)
+      await world.settle()
+      const verdicts = []
+      for (const { cluster, name } of [tracker, reader])
+        cluster.on('fail', () => verdicts.push(name))
+      reader.pause(pauseMs)
+      await world.advance(pauseMs - 100)
+      expect(verdicts).toEqual([tracker.name])
+      untrack()
+      const requests = vi.spyOn(tracker.node.requests, 'transfer')
+      return { tracker, reader, lobby, read, requests }
+    }
+
+    it.each([8_000, 600_000])('reach the reader again when it resumes after %d ms', async (ms) => {
+      await using world = new Deployment(1)
+      const { lobby, read } = await declareFailed(world, ms)
+      await world.advance(3_000)
+      expect(keysOf(read)).toEqual(['bob'])
+      lobby.track('cy', 0)
+      await world.settle()
+      expect(keysOf(read)).toEqual(['bob', 'cy'])
+    })
+
+    it('reach the reader even if the first notice fails', async () => {
+      await using world = new Deployment(1)
+      const { read, requests } = await declareFailed(world, 8_000)
+      const { transfer } = Object.getPrototypeOf(world.processes[0].node.requests)
+      let failures = 1
+      requests.mockImplementation(function (member, handler, ...rest) {
+        const fails = handler === NOTICE && failures-- > 0
+        return fails
+          ? Promise.reject(new Error('lost'))
+          : transfer.call(this, member, handler, ...rest)
+      })
+      await world.advance(4_000)
+      expect(keysOf(read)).toEqual(['bob'])
+    })
+
+    it('are no longer sent to a reader that never returns', async () => {
+      await using world = new Deployment(1)
+      const { reader, lobby, requests } = await declareFailed(world, 8_000)
+      reader.powerOff()
+      lobby.track('cy', 0)
+      await world.advance(10_000)
+      expect(requests.mock.calls.map(([member]) => member)).toEqual(['member-3'])
+    })
+  })
+
+  it.each([
+    [
+      'has no handler for them, like an agent',
+      (late) =>
+        late.node.requests.handle(
+          NOTICE,
+          () => true,
+          () => undefined,
+        )(),
+    ],
+    [
+      'crashes',
+      (late) =>
+        late.node.requests.handle(
+          NOTICE,
+          () => true,
+          () => late.powerOff(),
+        ),
+    ],
+  ])('cause no endless notices to a new process that %s', { tags: 'slow' }, async (_, prepare) => {
+    await using world = new Deployment(1)
+    const tracker = await world.join()
+    tracker.cluster.presence('lobby', onDemand).track('ann', 0)
+    const requests = vi.spyOn(tracker.node.requests, 'transfer')
+    const notices = () => requests.mock.calls.filter(([, handler]) => handler === NOTICE).length
+    await world.join()
+    const late = world.processes[1]
+    prepare(late)
+    tracker.node.membership.restarted(late.name)
+    await world.advance(20_000)
+    expect(notices()).toBeGreaterThan(0)
+    requests.mockClear()
+    await world.advance(10_000)
+    expect(notices()).toBe(0)
+  })
+
+  it('are missing after ready() if their process is blocked, which causes one warning', {
+    tags: 'slow',
+  }, async () => {
+    await using world = new Deployment(1)
+    const [tracker, reader] = [await world.join(), await world.join()]
+    tracker.cluster.presence('lobby', onDemand).track('ann', 0)
+    await world.settle()
+    tracker.block(3_000)
+    const read = reader.cluster.presence('lobby', onDemand)
+    await world.during(Promise.all([read.ready(), read.ready()]))
+    expect(keysOf(read)).toEqual([])
+    expect(reader.warnings).toEqual([
+      expect.stringContaining('presence "lobby" has stopped waiting for member-1 after 2 s'),
+    ])
+    await world.advance(1_100)
+    expect(keysOf(read)).toEqual(['ann'])
+  })
+
+  it('cause no warning from ready() if they arrive in time, or if the reader has left', {
+    tags: 'slow',
+  }, async () => {
+    await using world = new Deployment(1)
+    const [tracker, reader] = [await world.join(), await world.join()]
+    for (const name of ['lobby', 'hall']) tracker.cluster.presence(name, onDemand).track('ann', 0)
+    await world.settle()
+    await reader.cluster.presence('lobby', onDemand).ready()
+    await world.during(reader.cluster.leave())
+    await world.during(reader.cluster.presence('hall', onDemand).ready())
+    expect(reader.warnings).toEqual([])
   })
 
   it('require `onDemand` to be a boolean', () => {
