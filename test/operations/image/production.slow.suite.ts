@@ -15,7 +15,7 @@ import { buildStandIns, serverSystem } from './stand-ins.ts'
 const CLIENT = '127.0.0.1'
 const CREDITS = 1_000
 const NPM_CACHE = join(root, '.cache/image-production-npm')
-const START = blockOf('guides/production.md', 'docker compose up')
+const START = blockOf('../examples/production/README.md', 'docker compose up')
 const DEPLOY = blockOf('guides/deploy.md', 'docker compose build')
 
 let engine: Engine
@@ -59,7 +59,7 @@ beforeAll(async () => {
 }, 1_800_000)
 
 it("the manual's `docker compose exec` command inspects the replicas of the production example", async () => {
-  const [command] = blockOf('guides/production.md', 'docker compose exec').split('\n')
+  const [command] = blockOf('../examples/production/README.md', 'docker compose exec').split('\n')
   // It exits with 0 only if it finds nothing wrong.
   const diagnosis = await engine.shell(`${command} -o table </dev/null`, project)
   expect(diagnosis).toMatch(/\b3 members/)

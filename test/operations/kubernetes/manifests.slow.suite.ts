@@ -124,7 +124,7 @@ it('the pods listen on exactly the ports that the NetworkPolicy admits', async (
 })
 
 it("the manual's `kubectl exec` command inspects the example using only the ports that the NetworkPolicy allows", async () => {
-  const [, command] = blockOf('guides/production.md', 'kubectl exec').split('\n')
+  const [, command] = blockOf('../examples/production/README.md', 'kubectl exec').split('\n')
   for (const workload of workloads.slice(1)) {
     const pods = await workload.settled()
     const [policy] = (await workload.get('networkpolicies')).items
