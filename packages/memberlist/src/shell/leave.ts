@@ -78,18 +78,17 @@ export class Leaving {
     const last: Promise<number>[] = []
     if (lastTasks.size > 0) last.push(runTasks(node, lastTasks, lastMs))
     if (node.flush.isNeeded) last.push(sendLastBroadcasts(node, lastMs))
-    const { messages, requests, asks, callbacks } = node.unfinished
+    const { messages, requests, activity, callbacks } = node.unfinished
     if (messages.size > 0) last.push(runTasks(node, [() => messages.settled()], lastMs))
     if (last.length > 0) spentMs += Math.max(...(await Promise.all(last)))
     const links = this.servingLinks()
     const drain = links && new Drain(node, links, deadline)
-    const hasPeers = node.engine.hasLivePeers
+    const mustLinger = node.engine.hasLivePeers || activity.running > 0
     const gossiped = sayGoodbye(node, timeoutMs, spentMs)
     void drain?.stopRequests()
-    if (hasPeers) await Promise.all([gossiped, linger(node, gossiped, deadline - node.clock.now())])
-    else await gossiped
+    await (mustLinger ? linger(node, gossiped, deadline) : gossiped)
     // Requests come last, because the others keep sending new ones until they learn of the leave.
-    if (drain === undefined && requests.size === 0 && asks.isEmpty && callbacks.isFree) return
+    if (drain === undefined && requests.size === 0 && callbacks.isFree) return
     await within(node.clock, deadline - node.clock.now(), finishCalls(node, drain), true)
   }
 }
@@ -100,8 +99,7 @@ async function finishCalls(
 ): Promise<void> {
   // Further peers may have opened a link while the leave was being gossiped.
   await drain?.stopRequests()
-  const { callbacks, requests, asks } = unfinished
-  await Promise.all([callbacks.passed(), requests.settled(), asks.settled()])
+  await Promise.all([unfinished.callbacks.passed(), unfinished.requests.settled()])
   await drain?.deliverReplies()
 }
 

@@ -100,7 +100,7 @@ export class MemberlistNode implements Effects, Parts {
     this.prepared = prepared
     // On a clock that stands still, the queue of callbacks never pauses.
     this.unfinished = new UnfinishedWork(transport.isDeterministic ? { now: () => 0 } : clock)
-    this.events = new Events(prepared.name, this.unfinished.callbacks, ({ type }, error) =>
+    this.events = new Events(prepared.name, this.unfinished, ({ type }, error) =>
       this.warnings.callbackFailed(`A listener for "${type}"`, error, type !== 'warning'),
     )
     this.warnings = new Warnings(prepared.name, this.events, logger, clock)

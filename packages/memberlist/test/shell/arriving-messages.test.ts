@@ -1,9 +1,39 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { systemClock } from '../../src/clock.ts'
 import { encodeUserStream } from '../../src/wire/user.ts'
 import { bytes, text } from './bytes.ts'
 import { settle, VirtualCluster } from './virtual-cluster.ts'
 
 const MESSAGE = encodeUserStream(bytes('late'), bytes('sender'))
+
+/** The real timers that are set. Only a test fires them, so that a stall cannot end a wait. */
+const realTimers = new Map<() => void, number>()
+beforeEach(() => {
+  realTimers.clear()
+  vi.spyOn(systemClock, 'after').mockImplementation((delayMs, task) => {
+    realTimers.set(task, delayMs)
+    return () => realTimers.delete(task)
+  })
+  onTestFinished(() => vi.restoreAllMocks())
+})
+
+/** Returns the real time that a call needs while the fake timers stand still. */
+async function realMsOf(call) {
+  let realMs = 0
+  while (!(await hasEnded(call))) {
+    const [[task, delayMs]] = realTimers
+    realMs += delayMs
+    task()
+  }
+  return realMs
+}
+
+/** Returns the time that a call needs on the fake timers, in steps of 5 ms. */
+async function durationMsOf(call) {
+  const startedAt = performance.now()
+  while (!(await hasEnded(call))) vi.advanceTimersByTime(5)
+  return performance.now() - startedAt
+}
 
 /** A member, and a function that sends it all of a reliable message but the last byte. */
 async function receiver(peers = ['a', 'b', 'c', 'd', 'e']) {
@@ -84,14 +114,10 @@ describe('a reliable message that is still arriving', () => {
     expect(received).toEqual(['late'])
   })
 
-  it('delays a leave until 250 ms after its stream was opened at most', async () => {
-    const { cluster, list, begin } = await receiver()
+  it('delays a leave by 250 ms at most', async () => {
+    const { list, begin } = await receiver()
     await begin()
-    const left = list.leave()
-    await cluster.elapse(200)
-    expect(await hasEnded(left)).toBe(false)
-    await cluster.elapse(50)
-    expect(await hasEnded(left)).toBe(true)
+    expect(await durationMsOf(list.leave())).toBe(250)
   })
 
   it('delays a leave by 250 ms at most, although further streams keep opening', async () => {
@@ -106,21 +132,28 @@ describe('a reliable message that is still arriving', () => {
   })
 
   it('does not delay a leave beyond its timeout', async () => {
-    const { cluster, list, begin } = await receiver()
+    const { list, begin } = await receiver()
     await begin()
-    const left = list.leave({ timeoutMs: 100 })
-    await cluster.elapse(110)
-    expect(await hasEnded(left)).toBe(true)
+    expect(await durationMsOf(list.leave({ timeoutMs: 110 }))).toBe(110)
   })
 
-  it('does not delay the leave of a member without peers', async () => {
-    const { list, begin } = await receiver([])
-    await begin()
-    expect(await hasEnded(list.leave())).toBe(true)
+  it('is delivered to a member without peers', async () => {
+    const { cluster, list, received, begin } = await receiver([])
+    const finish = await begin()
+    const closed = list.close()
+    await cluster.elapse(100)
+    await finish()
+    await cluster.finish(closed)
+    expect(received).toEqual(['late'])
   })
 })
 
-it('needs no further timer for a stream that turns out to carry no message', async () => {
+it('a quiet member without peers leaves at once', async () => {
+  const { list } = await receiver([])
+  expect(await hasEnded(list.leave())).toBe(true)
+})
+
+it('a stream that ends without a message delays a leave only to the end of that period', async () => {
   await using cluster = new VirtualCluster()
   const [list] = await cluster.startAll(['receiver', 'a', 'b', 'c', 'd', 'e'])
   await cluster.elapse(1_000)
@@ -130,7 +163,7 @@ it('needs no further timer for a stream that turns out to carry no message', asy
   await cluster.elapse(30)
   expect(await hasEnded(left)).toBe(false)
   await stream.close()
-  expect(await hasEnded(left)).toBe(true)
+  expect(await durationMsOf(left)).toBe(25)
 })
 
 describe('a member that closes', () => {
@@ -168,7 +201,57 @@ describe('a member that closes', () => {
     const closed = list.close()
     await cluster.finish(send('last'))
     vi.advanceTimersByTime(1_000)
-    expect(await hasEnded(closed)).toBe(true)
+    expect(await realMsOf(closed)).toBe(250)
+  })
+
+  it('ends after one step of fake timers that precedes its goodbye', async () => {
+    await using cluster = new VirtualCluster()
+    const lists = await cluster.startAll(['a', 'b'])
+    for (const list of lists) list.beforeLeave(async () => {})
+    const closed = Promise.all(lists.map((list) => list.close()))
+    vi.advanceTimersByTime(1_000)
+    await realMsOf(closed)
+    expect(vi.getTimerCount()).toBe(0)
+  })
+
+  it('leaves no real timer behind', async () => {
+    const { cluster, list } = await sixMembers()
+    await cluster.finish(list.close())
+    expect(realTimers.size).toBe(0)
+  })
+
+  const sleep = (delayMs) => new Promise((resolve) => setTimeout(resolve, delayMs))
+
+  it.each(['message', 'event'])('lets a listener for "%s" await and reply', async (name) => {
+    const { cluster, list, send } = await sixMembers()
+    const results = []
+    cluster.members[1].on('message', (message) => results.push(text(message.bytes)))
+    list.once(name, () => sleep(80).then(() => list.sendReliable('sender', 'result')))
+    await cluster.finish(send('job'))
+    await cluster.finish(list.close())
+    expect(results).toEqual(['result'])
+  })
+
+  it.each([
+    ['is synchronous', () => {}, 25],
+    ['ends after 60 ms', () => sleep(60), 100],
+    ['rejects after 60 ms', () => sleep(60).then(() => Promise.reject(new Error('No.'))), 100],
+    ['never ends', () => new Promise(() => {}), 250],
+    ['awaits close()', (list) => list.close(), 250],
+  ])('needs a limited time if a listener for messages %s', async (_, listener, expectedMs) => {
+    const { cluster, list } = await sixMembers()
+    list.on('warning', () => {}).on('message', () => listener(list))
+    const closed = list.close()
+    await cluster.members[1].send(list.local, 'packet')
+    expect(await durationMsOf(closed)).toBe(expectedMs)
+  })
+
+  it('does not wait for a listener for other events', async () => {
+    const { list } = await sixMembers()
+    const listener = vi.fn(() => new Promise(() => {}))
+    list.on('leave', listener)
+    expect(await durationMsOf(list.close())).toBe(25)
+    expect(listener).toHaveBeenCalled()
   })
 
   it('stops its timers at the limit, although messages keep arriving', async () => {

@@ -3,13 +3,15 @@ import { describe, expect, it, vi } from 'vitest'
 import { MemberLinks } from '../../src/index.ts'
 import { CallbackQueue } from '../../src/shell/events/callback-queue.ts'
 import { Events } from '../../src/shell/events/emitter.ts'
+import { UnfinishedWork } from '../../src/shell/messaging/unfinished.ts'
 import { codeOf, hold, link, linkedMember, patient } from './linked-members.ts'
 import { VirtualCluster } from './virtual-cluster.ts'
 
 function setUp() {
   const time = { ms: 0, calls: 0, now: () => time.ms }
-  const queue = new CallbackQueue(time)
-  const events = new Events('a', queue, () => {})
+  const unfinished = new UnfinishedWork(time)
+  const queue = unfinished.callbacks
+  const events = new Events('a', unfinished, () => {})
   const work = (ms) => () => {
     time.ms += ms
     time.calls++

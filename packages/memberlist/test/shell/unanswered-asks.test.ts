@@ -1,22 +1,25 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { systemClock } from '../../src/clock.ts'
+import { globalClock } from '../../src/clock.ts'
 import { linkedMember, patient } from './linked-members.ts'
 
 const content = { form: 1, data: new Uint8Array(0) }
 
-/** A member whose clock and timers stand still, and whose call of `ask` waits for its answer. */
-async function asking() {
+/** A member without peers, on fake timers, whose call of `ask` waits for its answer. */
+async function asking(name = 'slow') {
   const { list, links } = await linkedMember('a')
-  const time = { ms: Math.ceil(systemClock.now()) }
-  vi.spyOn(systemClock, 'now').mockImplementation(() => time.ms)
-  const after = vi.spyOn(systemClock, 'after').mockReturnValue(() => {})
-  onTestFinished(() => vi.restoreAllMocks())
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  vi.spyOn(list.node.clock, 'now').mockImplementation(globalClock.now)
+  vi.spyOn(list.node.clock, 'after').mockImplementation(globalClock.after)
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    vi.useRealTimers()
+  })
   // The call is intercepted, because a handler of this member would delay the leave by itself.
   const request = vi.spyOn(list.internal.links, 'request').mockReturnValueOnce(() => {})
-  const answer = links.ask('b', 'slow', content)
+  const answer = links.ask('b', name, content)
   const reply = () => request.mock.calls[0][1].settle({ outcome: 'value', ...content })
-  return { list, links, time, after, answer, reply }
+  return { list, links, request, answer, reply }
 }
 
 const hasEnded = (call) => Promise.race([call.then(() => true), turn(false)])
@@ -25,34 +28,22 @@ describe('an unanswered ask', () => {
   it('delays a leave until its answer arrives', async () => {
     const { list, answer, reply } = await asking()
     const left = list.leave(patient)
+    await vi.advanceTimersByTimeAsync(100)
     expect(await hasEnded(left)).toBe(false)
     reply()
-    await left
+    await vi.advanceTimersByTimeAsync(50)
+    expect(await hasEnded(left)).toBe(true)
     expect(await answer).toMatchObject(content)
   })
 
-  it('delays a leave until 250 ms after the call at most', async () => {
-    const { list, time, after } = await asking()
-    time.ms += 100
+  it.each([0, 60_000])('delays a leave by 250 ms if it is %i ms old', async (ageMs) => {
+    const { list } = await asking()
+    await vi.advanceTimersByTimeAsync(ageMs)
     const left = list.leave(patient)
-    await turn()
-    expect(after).toHaveBeenLastCalledWith(150, expect.any(Function), true)
-    after.mock.lastCall[1]()
-    await left
-  })
-
-  it('does not delay a leave once it is 250 ms old', async () => {
-    const { list, time } = await asking()
-    time.ms += 250
-    expect(await hasEnded(list.leave(patient))).toBe(true)
-  })
-
-  it('does not delay a leave again because of a later ask that has ended', async () => {
-    const { list, links, time } = await asking()
-    time.ms += 200
-    await links.ask('a', 'nothing', content)
-    time.ms += 50
-    expect(await hasEnded(list.leave(patient))).toBe(true)
+    await vi.advanceTimersByTimeAsync(249)
+    expect(await hasEnded(left)).toBe(false)
+    await vi.advanceTimersByTimeAsync(1)
+    expect(await hasEnded(left)).toBe(true)
   })
 
   it('does not keep the links open after their close', async () => {
@@ -62,11 +53,38 @@ describe('an unanswered ask', () => {
   })
 })
 
-it.each([
-  ['that has failed at once', 'nobody', 'slow'],
-  ['of a store', 'a', 'hearsay:map'],
-])('an ask %s is not unfinished work', async (_, to, name) => {
-  const { list, links } = await linkedMember('a')
-  void links.ask(to, name, content)
-  expect(list.internal.unfinished.asks.isEmpty).toBe(true)
+describe('a leave does not wait for an ask', () => {
+  it('of a store', async () => {
+    const { list } = await asking('hearsay:map')
+    expect(await hasEnded(list.leave(patient))).toBe(true)
+  })
+
+  it('that was answered', async () => {
+    const { list, reply } = await asking()
+    reply()
+    expect(await hasEnded(list.leave(patient))).toBe(true)
+  })
+
+  it('that has failed at once', async () => {
+    const { list, links, reply } = await asking()
+    reply()
+    void links.ask('nobody', 'slow', content)
+    expect(await hasEnded(list.leave(patient))).toBe(true)
+  })
+
+  it('that was refused', async () => {
+    const { list, links, request, reply } = await asking()
+    reply()
+    request.mockReturnValueOnce(undefined)
+    void links.ask('b', 'slow', content)
+    expect(await hasEnded(list.leave(patient))).toBe(true)
+  })
+})
+
+it("an answer to a store's ask does not end the wait for an application's", async () => {
+  const { list, links, request, reply } = await asking('hearsay:map')
+  request.mockReturnValueOnce(() => {})
+  void links.ask('b', 'slow', content)
+  reply()
+  expect(await hasEnded(list.leave(patient))).toBe(false)
 })

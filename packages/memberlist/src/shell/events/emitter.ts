@@ -3,7 +3,7 @@ import { realTimers } from '../../clock.ts'
 import { detached } from '../../context.ts'
 import { channels } from '../../diagnostics.ts'
 import { Queue } from '../../queue.ts'
-import type { CallbackQueue } from './callback-queue.ts'
+import type { UnfinishedWork } from '../messaging/unfinished.ts'
 import { EventIterator } from './event-iterator.ts'
 import type { MemberlistEvent } from './events.ts'
 
@@ -42,8 +42,8 @@ export class Events {
   private readonly member: string
   private readonly failed: (event: MemberlistEvent, error: unknown) => void
   private queued: MemberlistEvent[] = []
-  private readonly callbacks: CallbackQueue
-  /** The events that have a task in `callbacks`. The events in `queued` go first. */
+  private readonly unfinished: UnfinishedWork
+  /** The events that have a task in the queue of callbacks. The events in `queued` go first. */
   private readonly waiting = new Queue<MemberlistEvent>()
   /** How many of the waiting events are unconfirmed messages, in total and by sender. */
   private unconfirmed = 0
@@ -53,11 +53,11 @@ export class Events {
   /** @param failed called when a listener throws or rejects */
   constructor(
     member: string,
-    callbacks: CallbackQueue,
+    unfinished: UnfinishedWork,
     failed: (event: MemberlistEvent, error: unknown) => void,
   ) {
     this.member = member
-    this.callbacks = callbacks
+    this.unfinished = unfinished
     this.failed = failed
     this.emitter.setMaxListeners(0)
   }
@@ -86,7 +86,7 @@ export class Events {
     if (this.closed) return
     if (this.mustWait(event)) {
       this.waiting.push(event)
-      this.callbacks.add(this.deliverNext, sizeOf(event))
+      this.unfinished.callbacks.add(this.deliverNext, sizeOf(event))
       return
     }
     if (this.queued.length === 0) realTimers.queueMicrotask(this.flush)
@@ -97,7 +97,7 @@ export class Events {
   emitConfirmed(event: MemberlistEvent, sender: string, confirm: () => void): void {
     this.waiting.push(event)
     this.countUnconfirmed(sender, 1)
-    this.callbacks.add(() => {
+    this.unfinished.callbacks.add(() => {
       confirm()
       this.countUnconfirmed(sender, -1)
       return this.deliverNext()
@@ -159,7 +159,11 @@ export class Events {
     try {
       const result = detached(() => (listener as AnyListener)(event))
       if (!(result instanceof Promise)) return false
-      result.catch((error: unknown) => this.failed(event, error))
+      const ended = result.catch((error: unknown) => this.failed(event, error))
+      if (event.type === 'message') {
+        this.unfinished.activity.running++
+        void ended.then(this.unfinished.activity.finish)
+      }
       return true
     } catch (error) {
       this.failed(event, error)

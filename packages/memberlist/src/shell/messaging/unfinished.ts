@@ -1,6 +1,5 @@
-import { type Clock, systemClock } from '../../clock.ts'
+import type { Clock } from '../../clock.ts'
 import { CallbackQueue } from '../events/callback-queue.ts'
-import { RecentWork } from './recent-work.ts'
 
 /** The work that has begun between two calls of `settled`. */
 interface Generation {
@@ -44,14 +43,25 @@ class Unfinished {
   }
 }
 
+/** Counts work that may never end, so that `leave` can tell whether the member is quiet. */
+class Activity {
+  running = 0
+  finished = 0
+
+  readonly finish = (): void => {
+    this.running--
+    this.finished++
+  }
+}
+
 /** The work that `leave` and closing links wait for. */
 export class UnfinishedWork {
   /** The calls of `sendReliable`. */
   readonly messages = new Unfinished()
   /** The calls of `request`, and the incoming requests whose caller still waits. */
   readonly requests = new Unfinished()
-  /** The calls of `ask`. Only `leave` waits for them. */
-  readonly asks = new RecentWork(systemClock)
+  /** The calls of `ask` and of async `message` listeners, and streams that may carry a message. */
+  readonly activity = new Activity()
   /** The handlers and `message` listeners that have yet to be called. */
   readonly callbacks: CallbackQueue
 

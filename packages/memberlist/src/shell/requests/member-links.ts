@@ -12,7 +12,6 @@ import { abortedError } from '../../transport/errors.ts'
 import type { AbortOptions } from '../call-options.ts'
 import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
-import type { WorkGroup } from '../messaging/recent-work.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
 import { checkTimeout } from '../timeout.ts'
 import { answerWith, isSendable, type LinkAnswer, type LinkContent, logFailure } from './answers.ts'
@@ -214,14 +213,11 @@ export class MemberLinks implements AsyncDisposable {
     if (listed?.state === 'alive') this.shared.update(listed)
     // A store's replication does not wait for the application's callbacks, and does not delay a leave.
     const isInternal = isReserved(name)
-    const { asks } = this.shared.unfinished
+    const { activity } = this.shared.unfinished
     return new Promise((resolve) => {
-      let isSettled = false
-      let group: WorkGroup | undefined
       const settle = (result: RequestResult): void => {
-        isSettled = true
         resolve(result.outcome === 'value' ? toBytes(result) : undefined)
-        if (group !== undefined) asks.end(group)
+        if (!isInternal) activity.finish()
       }
       const cancel = this.shared.request(member, {
         handler: name,
@@ -233,7 +229,7 @@ export class MemberLinks implements AsyncDisposable {
         settle: isInternal ? settle : this.shared.replies.inOrder(member, timeoutMs, settle),
       })
       if (cancel === undefined) resolve(undefined)
-      else if (!isInternal && !isSettled) group = asks.begin()
+      else if (!isInternal) activity.running++
     })
   }
 

@@ -15,7 +15,6 @@ import { decodeTunnelled, encodeReceipt, encodeTunnelled, isReceipt } from '../.
 import { isWatch } from '../../wire/watch.ts'
 import { Writer } from '../../wire/writer.ts'
 import type { OwnAddress } from '../join/own-address.ts'
-import { RecentWork } from '../messaging/recent-work.ts'
 import type { Tunnel } from '../messaging/tunnel.ts'
 import type { Parts } from '../setup/parts.ts'
 import { StreamCounters } from '../statistics.ts'
@@ -50,10 +49,6 @@ export class Exchanges {
   readonly counters = new StreamCounters()
   /** The first `MAX_OTHER_LABELS` foreign labels seen on incoming streams, for `findMismatch`. */
   readonly otherLabels: Uint8Array[] = []
-  /** The incoming streams that may carry a user message. `leave` waits for them. */
-  readonly arriving: RecentWork
-  /** How many user messages have arrived whole on such streams. */
-  arrived = 0
   private readonly parts: Parts
   private readonly stateTransfer: StateTransfer
   private readonly tunnel: Tunnel
@@ -70,7 +65,6 @@ export class Exchanges {
     this.tunnel = tunnel
     this.ownAddress = ownAddress
     this.parts = parts
-    this.arriving = new RecentWork(parts.clock)
     this.stateTransfer = new StateTransfer(parts, this.counters)
     this.userStreams = new UserStreams(parts)
     this.limiter = new StreamLimiter(
@@ -87,16 +81,17 @@ export class Exchanges {
     const { host, port } = stream.remote
     this.counters.accepted++
     const limited = this.limiter.add(stream, true)
-    const group = this.arriving.begin()
+    const { activity } = this.parts.unfinished
+    activity.running++
     let mayBeUserMessage = true
     try {
       stream.deadline(this.settings.tcpTimeoutMs)
       const message = await this.read(limited, 'request')
       mayBeUserMessage = message.type === USER
-      if (!mayBeUserMessage) this.arriving.end(group)
+      if (!mayBeUserMessage) activity.running--
       limited.isTrusted = true
       await this.answer(limited, message)
-      if (mayBeUserMessage) this.arrived++
+      if (mayBeUserMessage) activity.finished++
       this.limiter.remove(limited)
       await stream.close()
     } catch (error) {
@@ -111,7 +106,7 @@ export class Exchanges {
       stream.destroy()
     } finally {
       this.limiter.remove(limited)
-      if (mayBeUserMessage) this.arriving.end(group)
+      if (mayBeUserMessage) activity.running--
     }
   }
 
