@@ -70,7 +70,13 @@ export function halfSourced(document: string): string[] {
 export function documentPaths(): string[] {
   const root = fileURLToPath(new URL('../..', import.meta.url))
   const packages = readdirSync(join(root, 'packages')).map((name) => `packages/${name}`)
-  const besideCode = ['bench', 'examples/production', 'test/guarantees', 'test/operations']
+  const besideCode = [
+    'bench',
+    'examples/production',
+    'packages/toolkit/src',
+    'test/guarantees',
+    'test/operations',
+  ]
   const files = ['', ...packages, ...besideCode].flatMap((folder) =>
     readdirSync(join(root, folder)).map((file) => join(root, folder, file)),
   )

@@ -12,13 +12,12 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 const documents = documentPaths().map((path) => relative(root, path).replaceAll('\\', '/'))
 
-const sourceWords = new Set(
-  readdirSync(join(root, 'packages')).flatMap((name) =>
-    readdirSync(join(root, 'packages', name, 'src'), { recursive: true, encoding: 'utf8' })
-      .filter((file) => file.endsWith('.ts'))
-      .flatMap((file) => read(`packages/${name}/src/${file}`).match(/\w+/g) ?? []),
-  ),
+const sourceFiles = readdirSync(join(root, 'packages')).flatMap((name) =>
+  readdirSync(join(root, 'packages', name, 'src'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => `packages/${name}/src/${file}`),
 )
+const sourceWords = new Set(sourceFiles.flatMap((file) => read(file).match(/\w+/g) ?? []))
 
 /** Everything between single backticks. */
 function spans(text: string): string[] {
@@ -126,6 +125,14 @@ describe.each(documents)('The document %s', (document) => {
   it('names settings and error codes that exist', () => {
     const name = /^(ERR_\w+|[a-z]\w*(IntervalMs|TimeoutMs|Multiplier|ThresholdMs|ReclaimMs))$/
     expect(spans(text).filter((span) => name.test(span) && !sourceWords.has(span))).toEqual([])
+  })
+})
+
+describe.each(['docs/architecture.md', 'packages/toolkit/src/README.md'])('%s', (document) => {
+  it('names source files that exist where it shortens their paths', () => {
+    const files = sourceFiles.map((file) => `/${file.replaceAll('\\', '/')}`)
+    const named = spans(read(document)).filter((span) => /^(?!packages\/).*\.ts$/.test(span))
+    expect(named.filter((name) => !files.some((file) => file.endsWith(`/${name}`)))).toEqual([])
   })
 })
 
