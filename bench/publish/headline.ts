@@ -29,6 +29,13 @@ const headlines: readonly Headline[] = [
   },
   {
     benchmark: 'news',
+    id: 'median, join among 20',
+    unit: 'ms',
+    en: 'Time until 20 members know of a new one',
+    zh: '20 个成员全部得知新成员加入所需的时间',
+  },
+  {
+    benchmark: 'news',
     id: 'median, update among 20',
     unit: 'ms',
     en: "Time until all 20 members know of a change to one's metadata",
