@@ -95,8 +95,8 @@ export const limits = {
   watchers: 16,
   /**
    * In a cluster of up to this many members, each tells all others directly of its own join,
-   * metadata and leave. In any cluster, we notify this many members directly when we declare a
-   * member dead early, as after detecting its crash. Gossip informs the rest.
+   * metadata, refutation and leave. In any cluster, we notify this many members directly when we
+   * declare a member dead early, as after detecting its crash. Gossip informs the rest.
    */
   toldDirectly: 100,
   /**

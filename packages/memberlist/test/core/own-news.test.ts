@@ -1,9 +1,11 @@
 import { describe, expect, it, vi } from 'vitest'
 import { pickRecipients, sendState } from '../../src/core/gossip/direct.ts'
 import { goRules, ourRules, type Rules } from '../../src/core/rules.ts'
+import { announceSelf } from '../../src/core/self.ts'
+import { DEAD } from '../../src/core/table/state.ts'
 import { alive, dead, ping, suspect } from './messages.ts'
 import { missed, newsTrials } from './news-trials.ts'
-import { solo } from './solo.ts'
+import { solo, wary } from './solo.ts'
 import { World } from './world.ts'
 import type { NodeOptions, WorldNode } from './world-node.ts'
 
@@ -268,15 +270,150 @@ describe('a verdict on another member', () => {
 
 describe('a packet from outside', () => {
   it.each([
-    ['suspects us', suspect('me', 100, 'm0')],
-    ['declares us dead', dead('me', 100, 'm0')],
-    ['has other metadata for us', alive('me', { host: '10.0.0.1', incarnation: 101, meta: 'x' })],
     ['pings us', ping(1, 'me')],
     ['reports a new member', alive('other')],
   ])('causes no round if it %s', (_, message) => {
     const { me, world } = among(30, { settings: SLOW_GOSSIP })
     me.hear([message])
     world.run(30_000)
+    expect(directPackets(me)).toEqual([])
+  })
+})
+
+describe('a refutation', () => {
+  it.each([
+    ['a suspicion', suspect('me', 100, 'm0')],
+    ['a dead message', dead('me', 100, 'm0')],
+    ['wrong metadata', alive('me', { host: '10.0.0.1', incarnation: 101, meta: 'x' })],
+  ])('of %s goes to every other member at once', (_, message) => {
+    const { me, world } = among(30, { settings: SLOW_GOSSIP })
+    me.hear([message])
+    world.run(0)
+    expect(new Set(directPackets(me).map(({ to }) => to)).size).toBe(30)
+  })
+
+  it('of a push/pull goes to every other member at once', () => {
+    const { me, world } = among(30, { settings: SLOW_GOSSIP })
+    me.merge([{ name: 'me', host: me.host, incarnation: me.incarnation(), state: DEAD }])
+    world.run(0)
+    expect(directPackets(me)).toHaveLength(30)
+  })
+
+  it('shares one round with the others that a pause has left in the socket', () => {
+    const { me, world } = among(30, { settings: SLOW_GOSSIP })
+    for (let count = 0; count < 3; count++) me.hear([suspect('me', me.incarnation(), 'm0')])
+    world.run(0)
+    expect(directPackets(me)).toHaveLength(30)
+  })
+
+  it.each([
+    ['no second round if the accusation is repeated just after the first', 1_999, 0],
+    ['a second round if the accusation is repeated later', 2_000, 30],
+  ])('gets %s', (_, afterMs, packets) => {
+    const { me, world } = among(30, { settings: { probeIntervalMs: 0 } })
+    const accusation = suspect('me', me.incarnation(), 'm0')
+    me.hear([accusation])
+    world.run(afterMs)
+    me.sent()
+    me.hear([accusation])
+    world.run(0)
+    expect(directPackets(me)).toHaveLength(packets)
+  })
+
+  it("gets no round under Go's rules", () => {
+    const { me, world } = among(8, { rules: goRules })
+    me.hear([suspect('me', 100, 'm0')])
+    world.run(0)
+    expect(me.sent()).toEqual([])
+  })
+
+  it('gets no late round when a cluster of more than 100 shrinks', () => {
+    const { me, world } = among(100, { settings: SLOW_GOSSIP })
+    me.hear([suspect('me', 100, 'm0')])
+    me.hear([dead('m0', 1, 'm0')])
+    world.run(0)
+    expect(me.sent()).toEqual([])
+  })
+
+  it('gets no round while another process has our name', () => {
+    const { world, seed, newcomer } = withNewcomer('m3')
+    newcomer.join(seed.address)
+    world.runUntil(() => newcomer.engine.isCheckingName, 100, 1)
+    newcomer.hear([ping(1, 'm3'), suspect('m3', newcomer.incarnation(), 'm0')])
+    world.run(1_000)
+    expect(directPackets(newcomer)).toEqual([])
+  })
+
+  it.each([
+    ['new', (me: WorldNode) => me.incarnation()],
+    ['refuted', () => 100],
+  ])('stays within the rate limit under a flood of %s accusations', (_, incarnationOf) => {
+    const { me, world } = among(39, { settings: { probeIntervalMs: 0 } })
+    for (let step = 0; step < 6_000; step++) {
+      me.hear([suspect('me', incarnationOf(me), 'forger')])
+      world.run(10)
+    }
+    // A burst of five rounds, and 15 packets a second each for further rounds and for gossip.
+    expect(me.sent().length).toBeLessThanOrEqual(5 * 39 + 2 * 15 * 60)
+  })
+})
+
+describe('a member that the others call', () => {
+  const cluster = names(40).map((name, index) => ({ name, host: `10.0.1.${index}` }))
+  /** It has just started. The others have run for long, so it pings each before it admits it. */
+  function called() {
+    const { me, world } = wary({ settings: SLOW_GOSSIP, incarnation: 1_000 })
+    announceSelf(me.core)
+    return { me, world }
+  }
+
+  it('tells them all, including those that it has not admitted yet', () => {
+    const { me, world } = called()
+    me.merge(cluster, { join: true })
+    world.run(20)
+    expect(new Set(directPackets(me).map(({ to }) => to)).size).toBe(40)
+  })
+
+  it('tells them all, although its own join was never answered', () => {
+    const { me, world } = called()
+    me.engine.beginPushPull(true, undefined)
+    me.merge(cluster, { join: true })
+    world.run(20)
+    expect(directPackets(me)).toHaveLength(40)
+  })
+
+  it('tells at most 100 members', () => {
+    const { me, world } = called()
+    const entries = names(200).map((name, index) => ({ name, host: `10.0.1.${index}` }))
+    me.merge(entries, { join: true })
+    world.run(20)
+    expect(directPackets(me)).toHaveLength(100)
+  })
+
+  it('sends no round for a second call', () => {
+    const { me, world } = called()
+    me.merge(cluster, { join: true })
+    world.run(20)
+    me.sent()
+    me.merge(cluster, { join: true })
+    world.run(20)
+    expect(directPackets(me)).toEqual([])
+  })
+
+  it.each([
+    ['a newcomer that is alone', cluster.slice(0, 1), true],
+    ['a push/pull that is no join', cluster, false],
+  ])('sends no round for %s', (_, entries, join) => {
+    const { me, world } = called()
+    me.merge(entries, { join })
+    world.run(20)
+    expect(directPackets(me)).toEqual([])
+  })
+
+  it('sends no round if it has its own cluster, which the caller may have refused', () => {
+    const { me, world } = among(8, { settings: SLOW_GOSSIP })
+    me.merge([{ name: 'x' }, { name: 'y' }], { join: true })
+    world.run(20)
     expect(directPackets(me)).toEqual([])
   })
 })
@@ -346,6 +483,7 @@ describe('a newcomer', () => {
     world.run(1_000)
     me.sent()
     me.hear([ping(1, 'me')])
+    world.run(0)
     expect(directPackets(me)).toHaveLength(8)
   })
 

@@ -88,6 +88,16 @@ export class Admission {
     return this.byName.size
   }
 
+  /** Up to `maxCount` of the new members that are not admitted yet, oldest first. */
+  candidates(maxCount: number): NodeRecord[] {
+    const records: NodeRecord[] = []
+    for (const { record } of this.byName.values()) {
+      if (records.length >= maxCount) break
+      records.push(record)
+    }
+    return records
+  }
+
   /**
    * Takes our own first incarnation as a reference for the current time. Each hearsay member uses
    * its start time, in seconds, as its first incarnation. So the reference lets us estimate how

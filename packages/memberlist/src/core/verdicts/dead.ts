@@ -94,7 +94,8 @@ export function isCurrent(core: Core, slot: number, incarnation: number, source:
  * gossip our alive message again, unless it is still queued or we are leaving. Go does not do this.
  */
 function refuteAgain(core: Core): void {
-  if (core.rules.beyondGo && !core.leaving && !core.membership.has(core.selfRecord.name)) {
-    announceSelf(core)
-  }
+  if (!core.rules.beyondGo || core.leaving || core.membership.has(core.selfRecord.name)) return
+  announceSelf(core)
+  // Old accusations keep arriving for a while after a round. Later ones suggest that it was lost.
+  if (core.now >= core.roundsPaidUntil) core.peersLackOurState = true
 }
