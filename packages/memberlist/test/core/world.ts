@@ -189,6 +189,11 @@ export class World implements NodeWorld, NetworkWorld {
     }
   }
 
+  /** The one joins the member at this address, even if it lists that member as alive. */
+  call(from: WorldNode, address: string): void {
+    this.pushPull(from, address, true)
+  }
+
   private pushPull(from: WorldNode, address: string, join: boolean, isMembersOnly = false): void {
     const startedAt = this.now
     const [host, port] = address.split(':')

@@ -21,6 +21,7 @@ import type { Core } from '../core.ts'
 import type { PingResponder } from '../probe/ping-responder.ts'
 import type { AliveMessages } from '../verdicts/alive.ts'
 import { receiveDead } from '../verdicts/dead-messages.ts'
+import { Reminders } from '../verdicts/reminders.ts'
 import { suspectMember } from '../verdicts/suspect.ts'
 import type { Address } from './source.ts'
 
@@ -36,6 +37,7 @@ export class Receiver {
   private readonly core: Core
   private readonly alive: AliveMessages
   private readonly pingResponder: PingResponder
+  private readonly reminders: Reminders
   /**
    * Whether the current packet has had the leave of a member that we do not know. Gossip comes after
    * a ping, so a ping that follows such a leave is from that member.
@@ -46,6 +48,7 @@ export class Receiver {
     this.core = core
     this.alive = alive
     this.pingResponder = pingResponder
+    this.reminders = new Reminders(core)
   }
 
   packet(bytes: Uint8Array, host: string, port: number): void {
@@ -82,6 +85,7 @@ export class Receiver {
       case PING:
         if (!decodePing(reader, ping)) return false
         this.pingResponder.answer(ping, source, encrypted, messageBytes, this.isAfterLeave)
+        this.reminders.heardFrom(ping.sourceNode)
         return true
       case ACK:
         if (!decodeAck(reader, ack)) return false
@@ -119,6 +123,7 @@ export class Receiver {
       return
     }
     const slot = core.members.find(node.bytes, node.start, node.end)
+    if (slot === core.self) this.reminders.heardFrom(from)
     if (slot >= 0) handle(core, slot, incarnation, from, source)
     else if (node.equals(from.view())) this.isAfterLeave = true
   }
