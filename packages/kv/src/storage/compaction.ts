@@ -5,7 +5,8 @@ import { LOG_BYTES, MIB } from './usage.ts'
 
 /**
  * A store is compacted in ranges of keys that take about this much space in its tables. Writers wait
- * for one range. Smaller ranges would gain little, since each also rewrites LevelDB's newest tables.
+ * for one range. LevelDB rewrites far more than the range, 58 to 112 MiB in one trace, because it
+ * takes level 1 along. Smaller ranges would therefore gain little.
  */
 const RANGE_BYTES = 8 * MIB
 /** A range is put off while LevelDB works off its backlog, unless that frees nothing for this long. */

@@ -95,7 +95,8 @@ export class Compactor {
     this.measuredAtDeadBytes = ledger.deadBytes
     const { recordBytes, reportBytes } = await usageOf(database.location)
     this.isReopeningDue = reportBytes > MIB + ledger.liveBytes / 64
-    const toleratedBytes = await this.toleratedBytes(maxBytes)
+    const free = await freeBytes(database.location)
+    const toleratedBytes = this.toleratedBytes(maxBytes, free)
     if (this.isReopeningDue || recordBytes <= toleratedBytes) return
 
     this.compactedAtDeadBytes = ledger.deadBytes
@@ -104,23 +105,25 @@ export class Compactor {
     await flushLog(database)
     // Writes continue between the ranges, so limit how much they add. They may double the size of
     // the files, but only up to the store's size limit. Near or above that limit, they may still add
-    // an eighth of it. The allowance is never less than `LOG_BYTES`.
+    // an eighth of it. The allowance is at least `LOG_BYTES`, if the disk has that room.
     const spareBytes = Math.min(recordBytes, maxBytes - recordBytes)
+    const wantedBytes = Math.max(spareBytes, Math.min(recordBytes, maxBytes) / 8, LOG_BYTES)
+    // Writers must leave room for the compaction, and for the table that their log turns into.
+    const roomBytes = Math.max(0, free - roomToCompact(ledger.liveBytes) - LOG_BYTES)
     this.running = new Compaction(database, this.backlog, {
       bounds: [FIRST_KEY, ...ledger.sampleKeys(), LAST_KEY],
       startBytes: await tableBytes(database),
       targetBytes: toleratedBytes - ledger.liveBytes / 8 - LOG_BYTES,
-      allowanceBytes: Math.max(spareBytes, Math.min(recordBytes, maxBytes) / 8, LOG_BYTES),
+      allowanceBytes: Math.min(wantedBytes, roomBytes),
     })
   }
 
   /** Returns the size of the tables and logs above which a compaction begins. */
-  private async toleratedBytes(maxBytes: number): Promise<number> {
+  private toleratedBytes(maxBytes: number, free: number): number {
     const { liveBytes, deadBytes } = this.ledger
     // A compaction frees only overwritten and deleted records. Skip it if few have been added since
     // the last compaction.
     if (deadBytes - this.compactedAtDeadBytes < liveBytes / 8) return Number.POSITIVE_INFINITY
-    const free = await freeBytes(this.database.location)
     // Do not start without enough free space: if a compaction fills the disk, LevelDB refuses all
     // further writes.
     if (free < roomToCompact(liveBytes)) return Number.POSITIVE_INFINITY

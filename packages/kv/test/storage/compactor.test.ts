@@ -165,6 +165,58 @@ test.for([
   },
 )
 
+describe('During a compaction of 100 MiB of files for 4 MiB of records, writers', () => {
+  /** The compaction has three ranges, which free nothing. LevelDB is busy, so none is due yet. */
+  async function compacting(freeMiB) {
+    setFreeSpace(freeMiB)
+    const location = temporaryDirectory()
+    addEmptyTable(location, 100)
+    const compactRange = vi.fn()
+    const getProperty = () => '4'
+    const database = { location, compactRange, getProperty, approximateSize: () => 100 * MIB }
+    const sampleKeys = () => [Buffer.from('a'), Buffer.from('b')]
+    const compactor = new Compactor(database, { liveBytes: 4 * MIB, deadBytes: MIB, sampleKeys })
+    await compactor.step(Number.POSITIVE_INFINITY)
+    compactRange.mockClear()
+    return async (writtenMiB) => {
+      compactor.afterWrite(writtenMiB * MIB)
+      database.approximateSize = () => (100 + writtenMiB) * MIB
+      await compactor.beforeWrite(Number.POSITIVE_INFINITY)
+      return compactRange.mock.calls.length
+    }
+  }
+
+  // The compaction needs 8 MiB, and a log's table 4 MiB.
+  test.for([
+    [1_000, 100],
+    [20, 8],
+    [9, 0],
+  ])('on a disk with %i MiB free may add %i MiB without waiting', async ([freeMiB, allowedMiB]) => {
+    const rangesAfter = await compacting(freeMiB)
+    expect(await rangesAfter(allowedMiB)).toBe(0)
+  })
+
+  test.for([
+    [1_000, 101],
+    [20, 9],
+    [9, 1],
+  ])(
+    'on a disk with %i MiB free wait after %i MiB, but only until the last range',
+    async ([freeMiB, writtenMiB]) => {
+      const rangesAfter = await compacting(freeMiB)
+      expect(await rangesAfter(writtenMiB)).toBe(3)
+    },
+  )
+})
+
+test('A storage accepts overwrites although the free space cannot be measured', async () => {
+  vi.spyOn(promises, 'statfs').mockRejectedValue(new Error('ENOSYS: function not implemented'))
+  syncBuiltinESMExports()
+  await using storage = await openStorage(temporaryDirectory())
+  for (const batch of [values, values, deletions]) await storage.write(batchOf(batch))
+  expect(await contents(storage)).toEqual({ a: 'tombstone', kept: 'value' })
+})
+
 test('A storage never writes while it compacts a range, and writes between two ranges', async () => {
   const directory = temporaryDirectory()
   setFreeSpace(100)

@@ -168,7 +168,7 @@ const scenarios: Record<string, () => Promise<void>> = {
     )
     assert.equal(neededMiB, 20, refusal)
     truncateSync(filler, statSync(filler).size - neededMiB * 1_048_576)
-    for (let count = 0; count < 30; count++) await write(storage, 'b', 1_000_000)
+    await Promise.all(Array.from({ length: 100 }, () => write(storage, 'b', 1_000_000)))
     assert.deepEqual(await keysAfterRestart(storage), ['a', 'b'])
   },
 
