@@ -30,7 +30,10 @@ export class TransportCounters {
    * had already hung up, or failed the TLS handshake.
    */
   streamsRefused = 0
-  /** Errors while accepting streams, for example because there are no file descriptors left. */
+  /**
+   * How often the listener could not accept connections, for example because a burst of 32 or more
+   * took the last file descriptor. Each time, any number of waiting connections may be lost.
+   */
   acceptErrors = 0
   /** Streams that are open now, in both directions. */
   streamsOpen = 0

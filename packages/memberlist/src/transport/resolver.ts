@@ -1,12 +1,9 @@
 import { lookup as dnsLookup, Resolver as NameServers } from 'node:dns/promises'
-import { closeSync, openSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { devNull } from 'node:os'
 import { setTimeout as wait } from 'node:timers/promises'
 import { systemClock } from '../clock.ts'
 import { follow } from '../signals.ts'
-import { systemCode } from './errors.ts'
-import { localFailure } from './local-failure.ts'
+import { descriptorError } from './descriptors.ts'
 import { LookupQueue } from './lookup-queue.ts'
 
 /** Turns names into addresses. Nothing is cached: every call asks again. */
@@ -144,12 +141,7 @@ async function lookupAll(name: string): Promise<string[]> {
  * unknown name or an unreachable name server, so we test whether a file can be opened.
  */
 function throwCause(reported: unknown): never {
-  try {
-    closeSync(openSync(devNull, 'r'))
-  } catch (error) {
-    if (localFailure(systemCode(error)) !== undefined) throw error
-  }
-  throw reported
+  throw descriptorError() ?? reported
 }
 
 /** Queries the name servers for A and AAAA records. A failed query yields no addresses. */

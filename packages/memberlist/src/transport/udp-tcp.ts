@@ -5,6 +5,7 @@ import { MemberlistError } from '../errors.ts'
 import { unmappedHost } from './address.ts'
 import { type Bound, bindSamePort, checkBindAddress, listen } from './bind.ts'
 import { createCounters, type TransportCounters } from './counters.ts'
+import { reportAcceptErrors } from './descriptors.ts'
 import { type StreamSettings, Streams } from './streams.ts'
 import type {
   DialOptions,
@@ -30,6 +31,11 @@ export interface UdpTcpOptions {
   readonly streamTimeoutMs?: number | undefined
 }
 
+interface Listener extends Bound {
+  /** Gets the listener's warnings, from `start` on. */
+  handler?: TransportHandler
+}
+
 /**
  * The usual transport: packets over UDP and streams over TCP, on the same port.
  *
@@ -41,14 +47,14 @@ export class UdpTcpTransport implements Transport {
   readonly maxPacketBytes = MAX_UDP_PACKET_BYTES
   readonly reportsCrashes = true
   readonly counters: TransportCounters
-  private readonly listener: Bound
+  private readonly listener: Listener
   private readonly streams: Streams
   private readonly packets: PacketSocket
   private isStarted = false
   private closed: Promise<void> | undefined
 
   private constructor(
-    listener: Bound,
+    listener: Listener,
     streams: Streams,
     packets: PacketSocket,
     counters: TransportCounters,
@@ -82,6 +88,7 @@ export class UdpTcpTransport implements Transport {
   start(handler: TransportHandler): void {
     if (this.isStarted) throw new Error('A transport can be started only once.')
     this.isStarted = true
+    this.listener.handler = handler
     this.streams.start(handler)
     this.packets.start(handler, (error) => {
       void this.close()
@@ -127,16 +134,16 @@ async function openListener(
   port: number,
   streams: Streams,
   counters: TransportCounters,
-): Promise<Bound> {
+): Promise<Listener> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     const { remoteAddress, remotePort } = socket
     streams.accept(socket, remoteAddress && unmappedHost(remoteAddress), remotePort)
   })
   const bound = await listen(server, host, port)
-  // Accepting can fail for lack of file descriptors or memory. The listener continues.
-  server.on('error', () => counters.acceptErrors++)
   const close = (): Promise<void> => new Promise((resolve) => server.close(() => resolve()))
-  return { port: bound, close }
+  const listener: Listener = { port: bound, close }
+  reportAcceptErrors(server, counters, (text) => listener.handler?.warn?.(text))
+  return listener
 }
 
 /** @throws MemberlistError ERR_CONFIG */

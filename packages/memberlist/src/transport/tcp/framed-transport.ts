@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isIPv6Host } from '../address.ts'
 import { checkBindAddress, listen } from '../bind.ts'
 import { countSendFailure, createCounters, isPacketRefused } from '../counters.ts'
+import { reportAcceptErrors } from '../descriptors.ts'
 import { isDialable } from '../errors.ts'
 import { type StreamSettings, Streams } from '../streams.ts'
 import type {
@@ -61,7 +62,9 @@ export class FramedTransport implements TcpTransport {
     const { host, port } = checkBindAddress(options.host, options.port)
     const transport = new FramedTransport({ host, port }, streamSettings(options), framing, sockets)
     transport.local = { host, port: await listen(transport.server, host, port) }
-    transport.server.on('error', () => transport.counters.acceptErrors++)
+    reportAcceptErrors(transport.server, transport.counters, (text) =>
+      transport.handler?.warn?.(text),
+    )
     // Timeouts of packet connections are counted in ticks of this timer, not in clock time. The
     // timer does not tick while the event loop is blocked, so a long pause does not time out every
     // connection at once.
