@@ -23,7 +23,10 @@ export interface KeptChange {
 export class Backlog {
   readonly changes = new Queue<KeptChange>()
   valueBytes = 0
-  /** Takes the watcher's place away, which must clear this backlog. */
+  /**
+   * Makes the watcher give up its unread changes and start again with a snapshot. `Backlogs.trim`
+   * relies on this callback to empty the backlog.
+   */
   readonly evict: () => void
 
   constructor(evict: () => void) {

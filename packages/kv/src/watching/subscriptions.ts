@@ -1,3 +1,12 @@
+// A subscription lists the numbers of the changes that match one key or prefix. It has three cursors:
+//
+// - `since` is the change number from which the list is complete. It begins at the end of the log,
+//   and moves back only when a watcher has resumed from an earlier change.
+// - `neededFrom` is a change number at or before the place of the slowest subscriber. It lies before
+//   `since` if that subscriber has resumed. Before the log drops a matching change from `neededFrom`
+//   on, the list is extended back to that change, and subscribers may keep the change.
+// - `first` is an index into the list, not a change number. It passes over the listed changes that
+//   the log has dropped.
 import type { KeptChange } from './backlogs.ts'
 
 /** The keys that a watcher follows: one key, or all keys with a prefix. */
@@ -38,8 +47,8 @@ export class Subscription {
   private readonly log: Log
   private readonly selection: Selection
   /**
-   * The subscription lists no change before this number. A watcher that resumes from an earlier
-   * cursor searches the log as it reads, because it may close again after one change.
+   * All matching changes from this number on are listed. For earlier changes, `next` searches the
+   * log. Listing them in advance would be wasted on a watcher that resumes to read only one change.
    */
   private since: number
   /** No subscriber needs a change before this number, so dropping one visits no subscriber. */

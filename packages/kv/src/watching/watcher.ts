@@ -22,8 +22,8 @@ type Result = IteratorResult<Change, undefined>
 /**
  * Iterates over the changes of some keys, reading the shared change log at its own pace. If the
  * watcher cannot resume where it stopped, it first reads a snapshot of the whole state, and then
- * the log from the moment when the snapshot began. A snapshot is always delivered to its end. If the
- * watcher loses its place in the log meanwhile, the next snapshot follows that one.
+ * the log from the moment when the snapshot began. If the watcher falls too far behind the log while
+ * it reads a snapshot, it finishes that snapshot, and then starts a new one.
  *
  * A watcher holds at most one page of the snapshot. As with other iterators, `next` may be called
  * again before the previous call has resolved, and the calls resolve in order.
