@@ -1,8 +1,8 @@
 import { ourRules, type Rules } from '@hearsay/memberlist/engine'
-import { bootstrapEstimate } from '../../packages/simulator/src/statistics/bootstrap.ts'
 import { goSettings, ruleSets } from './base.ts'
 import type { ClusterOutcome } from './cluster-measure.ts'
 import type { Context, Experiment } from './experiment.ts'
+import { bootstrapEstimate } from './statistics/bootstrap.ts'
 
 const NODES = 128
 const QUIET_MS = 15_000

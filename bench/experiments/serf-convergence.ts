@@ -1,7 +1,7 @@
-import { percentileEstimate } from '../../packages/simulator/src/statistics/estimate.ts'
 import { goSettings, type RuleSet, ruleSetNames, ruleSets } from './base.ts'
 import type { ClusterOutcome } from './cluster-measure.ts'
 import type { Context, Experiment } from './experiment.ts'
+import { percentileEstimate } from './statistics/estimate.ts'
 
 /** We turn compression off, since it only costs time here: the packets are small enough. */
 const alone = { probeIntervalMs: 0, pushPullIntervalMs: 0, enableCompression: false } as const

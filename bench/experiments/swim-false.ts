@@ -1,10 +1,8 @@
 import type { Mark } from '../../packages/simulator/src/report/chart/mark.ts'
-import {
-  type Estimate,
-  proportionEstimate,
-} from '../../packages/simulator/src/statistics/estimate.ts'
+import type { Estimate } from '../../packages/simulator/src/statistics/estimate.ts'
 import { type RuleSet, ruleSetNames, sharedCell } from './base.ts'
 import type { Experiment } from './experiment.ts'
+import { proportionEstimate } from './statistics/estimate.ts'
 import type { FalseDetectionOutcome } from './swim-false-measure.ts'
 
 const PERIODS = Math.E / (Math.E - 1)

@@ -1,11 +1,9 @@
 import { ourRules } from '@hearsay/memberlist/engine'
-import {
-  meanEstimate,
-  proportionEstimate,
-} from '../../packages/simulator/src/statistics/estimate.ts'
+import { meanEstimate } from '../../packages/simulator/src/statistics/estimate.ts'
 import { goSettings, ruleSets } from './base.ts'
 import type { ClusterOutcome } from './cluster-measure.ts'
 import type { Experiment } from './experiment.ts'
+import { proportionEstimate } from './statistics/estimate.ts'
 
 const NODES = 17
 const columns = [

@@ -1,5 +1,5 @@
-import { percentileEstimate } from '../../packages/simulator/src/statistics/estimate.ts'
 import type { Context, Experiment } from './experiment.ts'
+import { percentileEstimate } from './statistics/estimate.ts'
 import {
   NEWS_EVERY_MS,
   OUTAGE_MS,

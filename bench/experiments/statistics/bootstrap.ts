@@ -1,4 +1,4 @@
-import { CONFIDENCE, type Estimate } from './estimate.ts'
+import { CONFIDENCE, type Estimate } from '../../../packages/simulator/src/statistics/estimate.ts'
 
 const RESAMPLES = 2_000
 
