@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { World } from './world.ts'
 import type { WorldNode } from './world-node.ts'
 
@@ -59,35 +59,54 @@ describe('a process that joins with a name that is already in use', () => {
     expect(nameNews(second).at(-1)).toBe('name is ours')
     expect(world.agrees()).toBe(true)
   })
+})
 
-  it('learns of the conflict even if its seed does not know the name yet', () => {
-    const world = new World(2)
+// Two clusters merge here, and each lists its own process under the name. Either may keep it.
+describe('a name that a second process takes through a seed which is still joining', {
+  tags: 'slow',
+}, () => {
+  const SEEDS = 40
+
+  function contest(seed: number) {
+    const world = new World(seed)
     const nodes = world.cluster(names)
     const newcomer = world.node('new')
     const second = world.node('c')
     second.join(newcomer.address)
     newcomer.join(nodes[0].address)
-    world.runUntil(() => nameNews(second).length > 0, 60_000)
-    world.runUntil(() => world.agrees([...nodes, newcomer]), 90_000)
-    expect(nodes[2].core.nameHolder).toBeUndefined()
+    world.run(180_000)
+    const rivals = [nodes[2], second]
+    const keepers = rivals.filter(({ core }) => core.nameHolder === undefined)
+    const losers = rivals.filter((node) => !keepers.includes(node))
+    return { seed, world, original: nodes[2], keepers, losers }
+  }
+
+  let contests: ReturnType<typeof contest>[]
+  beforeAll(() => {
+    contests = Array.from({ length: SEEDS }, (_, index) => contest(index + 1))
   })
 
-  // Two clusters merge here, and each lists its own process under the name. Either may keep it.
-  it('leaves the name to exactly one of the two if its seed is still joining', {
-    tags: 'slow',
-  }, () => {
-    for (let seed = 1; seed <= 10; seed++) {
-      const world = new World(seed)
-      const nodes = world.cluster(names)
-      const newcomer = world.node('new')
-      const second = world.node('c')
-      second.join(newcomer.address)
-      newcomer.join(nodes[0].address)
-      world.run(180_000)
-      const inCluster = world.live.filter(({ core }) => core.nameHolder === undefined)
-      expect(inCluster.filter(({ name }) => name === 'c')).toHaveLength(1)
-      expect(world.agrees(inCluster)).toBe(true)
+  it('stays with exactly one of the two processes', () => {
+    for (const { seed, keepers } of contests) expect(keepers, `seed ${seed}`).toHaveLength(1)
+  })
+
+  it('is reported as taken to the other process', () => {
+    for (const { seed, keepers, losers } of contests) {
+      expect(nameNews(losers[0]), `seed ${seed}`).toContain(`name taken by ${keepers[0].address}`)
     }
+  })
+
+  it('leaves the rest of the cluster in agreement', () => {
+    for (const { seed, world, losers } of contests) {
+      const members = world.live.filter((node) => !losers.includes(node))
+      expect(world.agrees(members), `seed ${seed}`).toBe(true)
+    }
+  })
+
+  // The share is about five in six, so chance would break this bound once in a million sets of seeds.
+  it('stays with the original process in at least half of the runs', () => {
+    const kept = contests.filter(({ keepers, original }) => keepers.includes(original))
+    expect(kept.length).toBeGreaterThanOrEqual(SEEDS / 2)
   })
 })
 
