@@ -22,7 +22,7 @@ import { Fleet } from './fleet.ts'
 import keptPlans from './kept-plans.json' with { type: 'json' }
 import { plainPlan as plan } from './plain-plan.ts'
 import type { Plan } from './plan.ts'
-import { type Outcome, runSeed } from './run.ts'
+import { runSeed } from './run.ts'
 import usualExcuses from './usual-excuses.json' with { type: 'json' }
 
 afterEach(() => {
@@ -155,31 +155,28 @@ describe('randomly generated deployment simulations', () => {
 })
 
 describe('a tolerated violation that is too rare for the sampled seeds', () => {
+  // Each plan needs its excuse on every seed, unless `needing` has other bounds on their number.
   const pinned = {
     leaseLostAfterDrain: {
-      seed: 1,
-      size: 2,
-      leasesMs: [12000],
       checkers: ['singleton', 'locks', 'health'],
-      episodes: [{ change: 'surge deploy', faults: ['long steps'] }],
+      episodes: [{ situation: 'holder leaves during a long job', faults: [] }],
     },
     holderWakingAfterRecovery: {
-      seed: 1,
       size: 1,
       leasesMs: [30_000],
       checkers: ['singleton', 'recovery'],
       episodes: [{ situation: 'holder blocks through a recovery', faults: [] }],
     },
     lockHeldWhileFetching: {
-      seed: 1,
       leasesMs: [30_000],
       checkers: ['locks'],
       episodes: [{ situation: 'waiter misses writes in long steps', faults: [] }],
     },
-    // About one seed in three has this wait, and any change in the traffic changes which ones do.
+    // About one seed in three has this wait. At that share, one set of 30 seeds in 100,000 would
+    // break a bound by chance.
     lockSlowAfterCopy: {
-      seed: 6,
-      lastSeed: 30,
+      seeds: 30,
+      needing: [1, 24],
       size: 2,
       most: 2,
       roundTripMs: 10,
@@ -188,40 +185,44 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['claimsOnce', 'claimsNotLost', 'singleton', 'locks', 'waits', 'bulk', 'requests'],
       episodes: [{ faults: [] }, { change: 'one restart', faults: [] }],
     },
+    overtakenOnFullLine: {
+      line: { kbitPerPeer: 2_000, queueMs: 100, every: 1 },
+      checkers: ['locks'],
+      episodes: [{ situation: 'lock call waits on a full line', faults: [] }],
+    },
     objectAfterTotalLoss: {
-      seed: 2,
       size: 1,
       most: 1,
       checkers: ['objects', 'health'],
-      episodes: [{ change: 'rolling deploy', faults: [] }],
+      episodes: Array(4).fill({ change: 'rolling deploy', faults: [] }),
     },
     writeLostWithSide: {
-      seed: 1,
       checkers: ['maps'],
       episodes: [{ situation: 'one side of a split ends', faults: [] }],
     },
     limitOnWakingTogether: {
-      seed: 73,
       size: 2,
       checkers: ['limiter', 'health'],
-      episodes: [{ faults: ['pause'] }],
+      episodes: [{ situation: 'two processes wake together', faults: [] }],
     },
   }
   const samples = Object.values(usualExcuses)
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
 
   it.each(Object.keys(EXCUSES).filter(isRare))(
-    'is triggered by a fixed test plan (%s)',
+    'is triggered by a fixed test plan, in which no seed breaks a guarantee (%s)',
+    { timeout: 600_000 },
     async (name) => {
       expect(pinned).toHaveProperty(name)
-      const { seed, lastSeed = seed, ...situation } = pinned[name]
-      let outcome: Outcome
-      for (let each = seed; each <= lastSeed; each++) {
-        outcome = await runSeed(each, { ...plan, ...situation })
-        if (outcome.excuses.some(([excuse]) => excuse === name)) break
+      const { seeds = 2, needing: [fewest, most] = [seeds, seeds], ...situation } = pinned[name]
+      let count = 0
+      for (let seed = 1; seed <= seeds; seed++) {
+        const { excuses, violations } = await runSeed(seed, { ...plan, ...situation })
+        expect(violations, `seed ${seed}`).toEqual([])
+        if (excuses.some(([excuse]) => excuse === name)) count++
       }
-      expect(outcome.violations).toEqual([])
-      expect(Object.fromEntries(outcome.excuses)).toHaveProperty(name)
+      expect(count).toBeGreaterThanOrEqual(fewest)
+      expect(count).toBeLessThanOrEqual(most)
     },
   )
 })

@@ -37,6 +37,7 @@ export const EXCUSES = {
   crashLoopChosen: 'a singleton returns to a crash loop, in a fault or for lack of others',
   overtakenInChange: 'a waiter is overtaken while processes start or end',
   overtakenInFault: 'a waiter is overtaken during a fault',
+  overtakenOnFullLine: 'a waiter is overtaken while its request is behind bulk data on a line',
 
   writeLostWithCopies: 'all copies of a write to a map crash',
   writeLostWithSide: 'all processes on one side of a split end, with their writes',

@@ -1,12 +1,16 @@
 // Rare situations for pinned plans. Their victims and times are written out, so that they do not
 // depend on a lucky seed.
-import type { Fleet } from './fleet.ts'
+import type { Fleet, Replica } from './fleet.ts'
+import { TICK_MS } from './outages.ts'
 import { stepTogether } from './stalls.ts'
 
 export const situations: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'holder blocks through a recovery': blockThroughRecovery,
   'waiter misses writes in long steps': missWritesInSteps,
   'one side of a split ends': endSideOfSplit,
+  'lock call waits on a full line': askOnFullLine,
+  'holder leaves during a long job': leaveDuringJob,
+  'two processes wake together': wakeTogether,
 }
 
 /** The plan begins with one process, which therefore runs the singleton, and has a lease of 30 s. */
@@ -45,4 +49,56 @@ async function endSideOfSplit(fleet: Fleet): Promise<void> {
   await fleet.world.advance(30_000)
   await Promise.all(side.map((each) => fleet.stop(each)))
   heal()
+}
+
+/**
+ * The plan has three processes, each on a line of 2,000 kbit/s for each peer. Two of them take turns
+ * at filling their line, because the leader's own request does not travel.
+ */
+async function askOnFullLine(fleet: Fleet): Promise<void> {
+  const { world, running } = fleet
+  fleet.isUnderLoad = false
+  await world.advance(10_000)
+  for (const sender of running.slice(0, 2)) {
+    const line = world.network.lines[sender.process.machine.index]?.up
+    if (line === undefined) throw new Error(`${sender.id} is not behind a line.`)
+    const written = sender.cluster.map('bulk').set(sender.id, 'x'.repeat(1_000_000))
+    await world.advance(2_000)
+    // The links have adapted to the full rate, so a line that slows down has a long backlog.
+    line.kbitPerSecond /= 8
+    callLock(fleet, sender)
+    await world.advance(1_000)
+    callLock(fleet, running[2])
+    await world.advance(500)
+    line.kbitPerSecond *= 8
+    await Promise.all([written, world.advance(10_000)])
+  }
+}
+
+/** The job under the lock takes longer than the default `drainTimeoutMs`. */
+async function leaveDuringJob(fleet: Fleet): Promise<void> {
+  const [holder] = fleet.running
+  fleet.emit('batch', holder, 40_000)
+  await fleet.world.advance(1_000)
+  await fleet.stop(holder)
+}
+
+/**
+ * The plan has two processes. Once the first has paused, the limiter's checker starts takes at the
+ * second, which pauses too while those takes wait for the first.
+ */
+async function wakeTogether(fleet: Fleet): Promise<void> {
+  const until = fleet.now + 3_000
+  fleet.troubles.push({ kind: 'pause', victims: fleet.running })
+  for (const each of fleet.running) {
+    fleet.noteStall(each, 'pause', until - fleet.now)
+    each.process.pause(until - fleet.now)
+    await fleet.world.advance(TICK_MS - (fleet.now % TICK_MS) + 1)
+  }
+  await fleet.world.advance(until - fleet.now)
+}
+
+/** The lock checker calls `lock` in every process that wakes. */
+function callLock(fleet: Fleet, replica: Replica): void {
+  fleet.emit('woke', replica, fleet.now)
 }

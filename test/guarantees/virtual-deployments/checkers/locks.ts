@@ -14,10 +14,32 @@ const SAME_TIME_MS = 20
 const IN_FLIGHT_MS = 250
 const FEW_PACKETS_BYTES = 4_096
 
+interface Call {
+  readonly at: number
+  /** The backlog on the caller's lines at that time. */
+  readonly backlogMs: number
+}
+
 /** How much longer a call travels on a full line, behind the bytes that have already been sent. */
 function queueingMs({ line, roundTripMs }: Plan): number {
   if (line === undefined) return 0
   return line.queueMs + 2 * roundTripMs + IN_FLIGHT_MS + (8 * FEW_PACKETS_BYTES) / line.kbitPerPeer
+}
+
+/** By how much the first call is ahead of the second, beyond the usual time that a request travels. */
+function leadMs({ plan, bulk }: Fleet, firstAt: number, secondAt: number): number {
+  const travelMs = 2 * plan.roundTripMs + (firstAt <= bulk.drainedAt ? queueingMs(plan) : 0)
+  return secondAt - firstAt - SAME_TIME_MS - travelMs
+}
+
+/** How long the fullest line from the caller to a peer needs for the bytes that it already has. */
+function backlogMs({ world, running }: Fleet, caller: Replica): number {
+  const times = running.map(({ process }) => {
+    const line = world.network.lineOf(caller.process.machine.index, process.machine.index)
+    if (line?.hasBacklog !== true) return 0
+    return (8 * [...line.flows].reduce((sum, { bytes }) => sum + bytes, 0)) / line.kbitPerSecond
+  })
+  return Math.max(0, ...times)
 }
 
 export function excuseForVacancy({ onlyBlocked, troubles }: Fleet): Excuse | undefined {
@@ -32,21 +54,23 @@ export function locks(context: Context): Checker {
   const { fleet, excuses, draws, fail } = context
   const holders = new Holders(context, 'lock')
   const batches = new Holders(context, 'lock')
-  const waiting = new Map<Replica, number>()
+  const waiting = new Map<Replica, Call>()
   const busy = new Set<Replica>()
 
   const checkOrder = (replica: Replica, askedAt: number): void => {
-    const { troubles, episode, plan, convergedAt } = fleet
-    const latest = askedAt - SAME_TIME_MS - 2 * plan.roundTripMs
-    const delayed = (at: number): number => at + (at <= fleet.bulk.drainedAt ? queueingMs(plan) : 0)
-    const overtaken = [...waiting].find(
-      ([{ state }, at]) => state === 'running' && delayed(at) < latest,
+    const { troubles, episode, convergedAt } = fleet
+    const overtaken = [...waiting].filter(
+      ([{ state }, { at }]) => state === 'running' && leadMs(fleet, at, askedAt) > 0,
     )
-    if (overtaken === undefined) return
-    const [{ id }, at] = overtaken
+    if (overtaken.length === 0) return
+    const arrived = overtaken.find(([, call]) => leadMs(fleet, call.at, askedAt) > call.backlogMs)
     if (troubles.length > 0) excuses.use('overtakenInFault')
     else if (episode.change !== undefined || convergedAt === 0) excuses.use('overtakenInChange')
-    else fail(`${replica.id} overtook ${id}, which had asked ${Math.round(askedAt - at)} ms before`)
+    else if (arrived === undefined) excuses.use('overtakenOnFullLine')
+    else {
+      const [{ id }, { at }] = arrived
+      fail(`${replica.id} overtook ${id}, which had asked ${Math.round(askedAt - at)} ms before`)
+    }
   }
 
   const lock = async (replica: Replica): Promise<void> => {
@@ -55,7 +79,7 @@ export function locks(context: Context): Checker {
     // The queue of a large cluster has to drain in time too.
     const durationMs = draws.pick([10, 10, 300, fleet.plan.size > 10 ? 300 : 3_000])
     busy.add(replica)
-    waiting.set(replica, askedAt)
+    waiting.set(replica, { at: askedAt, backlogMs: backlogMs(fleet, replica) })
     await replica.cluster
       .lock(NAME, (lease) => {
         waiting.delete(replica)
@@ -90,7 +114,7 @@ export function locks(context: Context): Checker {
     tick: () => {
       holders.check()
       const { lockedAt, copyingAt } = fleet.bulk
-      for (const [each, at] of waiting) {
+      for (const [each, { at }] of waiting) {
         const since = Math.max(at, lockedAt, copyingAt.get(each.id) ?? at)
         if (each.state === 'running')
           holders.checkVacancy(each, since, () => excuseForVacancy(fleet))
