@@ -90,10 +90,15 @@ describe('a member that loses 80% of its outgoing packets', () => {
       .filter((text) => /^fail [^a]/.test(text))
   }
 
-  it("does not cause healthy members to be declared dead, except under Go's rules", () => {
-    // In about one run in 500, such as seed 3, the gossip of a refutation misses one member.
-    const seeds = [0, 1, 2, 4]
-    expect(seeds.flatMap((seed) => failuresOfOthers(seed))).toEqual([])
-    expect(failuresOfOthers(0, goRules)).not.toEqual([])
+  const seedsWithFailures = (count: number, rules?: Rules): number[] =>
+    [...Array(count).keys()].filter((seed) => failuresOfOthers(seed, rules).length > 0)
+
+  // A refutation can miss a member, so the share of such runs is small, but need not be zero.
+  it('causes a healthy member to be declared dead in at most 2 of 20 runs', () => {
+    expect(seedsWithFailures(20).length).toBeLessThanOrEqual(2)
+  })
+
+  it("causes healthy members to be declared dead in every run under Go's rules", () => {
+    expect(seedsWithFailures(4, goRules)).toHaveLength(4)
   })
 })
