@@ -100,7 +100,7 @@ it('members do not rejoin a seed that has left but is still running', async () =
   expect(merges).toBe(0)
 })
 
-it("the members of a cluster together dial a departed seed about six times a second, whatever the cluster's size", async () => {
+it('the members of a cluster together dial a departed seed about six times a second, although fifteen look for it', async () => {
   await using cluster = new VirtualCluster()
   const workers = Array.from({ length: 15 }, (_, index) => `worker-${index}`)
   const options = { ...rare, crashWatch: false, retransmitMultiplier: 8 }
@@ -111,6 +111,36 @@ it("the members of a cluster together dial a departed seed about six times a sec
   await cluster.elapse(10_000)
   expect(opened() - before).toBeGreaterThan(30)
   expect(opened() - before).toBeLessThan(90)
+})
+
+describe('a departed seed that only one member has joined', () => {
+  /** How often that member dials the seed in each of fifteen periods of 4 s. */
+  async function dialsAmong(members: number) {
+    await using cluster = new VirtualCluster()
+    const options = { ...rare, crashWatch: false, probeIntervalMs: 0 }
+    const seed = await cluster.start('seed', options)
+    const workers = Array.from({ length: members }, (_, index) => `worker-${index}`)
+    const [only] = await cluster.startAll(workers, options)
+    await cluster.join(only, seed)
+    await cluster.elapse(30_000)
+    await cluster.finish(leave(seed))
+    await cluster.elapse(2_000)
+    const dials: number[] = []
+    while (dials.length < 15) {
+      const before = only.stats().streams.opened
+      await cluster.elapse(4_000)
+      dials.push(only.stats().streams.opened - before)
+    }
+    return dials
+  }
+
+  it('is dialled at least every 4 s', async () => {
+    expect(await dialsAmong(30)).not.toContain(0)
+  })
+
+  it('is dialled less often in a cluster of more than 100', async () => {
+    expect(await dialsAmong(101)).toContain(0)
+  })
 })
 
 it('a member stops dialling a seed that has left once discovery no longer lists it', async () => {

@@ -31,6 +31,12 @@ const ANSWER_MS = 1_000
 /** How long `search` waits for its push/pulls with the members that have answered. */
 const MERGE_MS = 2_000
 
+/**
+ * The longest time for which a member leaves a missing seed to the others. They may have joined
+ * through another address, and then do not look for that seed at all.
+ */
+const MAX_SKIPPED_MS = 4_000
+
 const FOR_GOOD = Number.POSITIVE_INFINITY
 
 interface Attempt {
@@ -72,6 +78,8 @@ export class Joiner {
   private readonly rule: JoinRule
   private cancelPlan: CancelTimer | undefined
   private cancelWatch: CancelTimer | undefined
+  /** For how long we have left the missing seeds to the other members. */
+  private skippedMs = 0
   /** The summary of the last reported result. The event `joined` is emitted only if it changes. */
   private lastSummary = ''
 
@@ -366,14 +374,20 @@ export class Joiner {
     const { clock, prepared } = this.node
     const intervalMs = Math.min(this.seeds.intervalMs, prepared.settings.reconnectIntervalMs)
     if (this.cancelWatch !== undefined || intervalMs === 0 || this.closing.signal.aborted) return
-    this.cancelWatch = clock.after(intervalMs, () => this.tryAwaitedSeeds())
+    this.cancelWatch = clock.after(intervalMs, () => this.tryAwaitedSeeds(intervalMs))
   }
 
-  private tryAwaitedSeeds(): void {
+  private tryAwaitedSeeds(intervalMs: number): void {
     const { node, seeds } = this
     const addresses = seeds.awaited()
-    const isOurTurn = node.randomInt(Math.max(1, node.engine.statistics().members.alive)) < WATCHERS
-    if (isOurTurn) void this.retry(addresses, node.clock.now(), (to) => seeds.isAwaited(to))
+    const { alive } = node.engine.statistics().members
+    this.skippedMs += intervalMs
+    // In a larger cluster, hundreds of members would join the seed before gossip reports its return.
+    const isOverdue = this.skippedMs >= MAX_SKIPPED_MS && alive <= limits.toldDirectly
+    if (node.randomInt(Math.max(1, alive)) < WATCHERS || isOverdue) {
+      this.skippedMs = 0
+      void this.retry(addresses, node.clock.now(), (to) => seeds.isAwaited(to))
+    }
     this.cancelWatch = undefined
     if (seeds.awaited().length > 0) this.watchSeeds()
   }
