@@ -48,6 +48,7 @@ func (h *host) start(asked request) (any, error) {
 		}
 		if asked.Witness {
 			h.witness.seenAt = map[string]float64{}
+			h.witness.lastAt = map[string]float64{}
 			config.Delegate, config.Events = &h.witness, &h.witness
 		}
 		if asked.Quiet {

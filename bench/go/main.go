@@ -66,6 +66,7 @@ func main() {
 		"untilCount": members.untilCount,
 		"tell":       members.tell,
 		"seen":       members.seen,
+		"lastSeen":   members.lastSeen,
 		"burst":      members.burst,
 		"received":   members.received,
 		"verdicts":   members.verdicts,

@@ -8,12 +8,13 @@ import (
 )
 
 // witness is the delegate of a member whose metadata can change. It records when the member first
-// saw each join, change and leave, by the machine's clock, which all processes share.
+// and last saw each join, change and leave, by the machine's clock, which all processes share.
 type witness struct {
 	fixedState
 	mutex  sync.Mutex
 	meta   []byte
 	seenAt map[string]float64
+	lastAt map[string]float64
 }
 
 func nowMs() float64 { return float64(time.Now().UnixMicro()) / 1000 }
@@ -31,6 +32,7 @@ func (w *witness) NotifyLeave(node *memberlist.Node)  { w.saw("leave", node) }
 func (w *witness) saw(kind string, node *memberlist.Node) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
+	w.lastAt[kind+" "+node.Name] = nowMs()
 	if _, isKnown := w.seenAt[kind+" "+node.Name]; !isKnown {
 		w.seenAt[kind+" "+node.Name] = nowMs()
 	}
@@ -67,4 +69,15 @@ func (h *host) seen(asked request) (any, error) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
+}
+
+// lastSeen answers when the first member last saw that member join and fail, or 0 if it never did.
+// Go reports a failure as a leave.
+func (h *host) lastSeen(asked request) (any, error) {
+	h.witness.mutex.Lock()
+	defer h.witness.mutex.Unlock()
+	return map[string]any{
+		"joinedAtMs": h.witness.lastAt["join "+asked.Node],
+		"failedAtMs": h.witness.lastAt["leave "+asked.Node],
+	}, nil
 }

@@ -23,6 +23,7 @@ const links = []
 let received = 0
 /** When the first member saw each join, change and leave, by the machine's clock. */
 const seenAt = new Map()
+const lastSeenAt = new Map()
 const nowMs = () => performance.timeOrigin + performance.now()
 let watch
 let watched
@@ -52,10 +53,11 @@ const operations = {
         bind: { host: host ?? '127.0.0.1', port: 0 },
       })
       member.on('message', () => received++)
-      for (const kind of witness ? ['join', 'update', 'leave'] : []) {
+      for (const kind of witness ? ['join', 'update', 'leave', 'fail'] : []) {
         member.on(kind, (event) => {
           const news = `${kind} ${event.member.name}`
           if (!seenAt.has(news)) seenAt.set(news, nowMs())
+          lastSeenAt.set(news, nowMs())
         })
       }
       members.push(member)
@@ -111,6 +113,12 @@ const operations = {
   async seen({ kind, node }) {
     while (!seenAt.has(`${kind} ${node}`)) await sleep(100)
     return { atMs: seenAt.get(`${kind} ${node}`) }
+  },
+
+  /** When the first member last saw that member join and fail, or 0 if it never did. */
+  lastSeen({ node }) {
+    const at = (kind) => lastSeenAt.get(`${kind} ${node}`) ?? 0
+    return { joinedAtMs: at('join'), failedAtMs: at('fail') }
   },
 
   /** Every member sends so many messages at once. Answers when all calls have ended. */

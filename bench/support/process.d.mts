@@ -4,5 +4,5 @@ export class Process {
   call<Result = unknown>(operation: string, values?: object): Promise<Result>
   cpuUs(): Promise<number>
   stop(): Promise<void>
-  kill(): void
+  kill(signal?: NodeJS.Signals): void
 }
