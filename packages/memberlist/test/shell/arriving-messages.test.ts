@@ -214,6 +214,13 @@ describe('a member that closes', () => {
     expect(vi.getTimerCount()).toBe(0)
   })
 
+  it("sets no real timer on a simulation's clock", async () => {
+    const { cluster, list } = await sixMembers()
+    list.node.clock = { ...list.node.clock }
+    await cluster.finish(list.close())
+    expect(systemClock.after).not.toHaveBeenCalled()
+  })
+
   it('leaves no real timer behind', async () => {
     const { cluster, list } = await sixMembers()
     await cluster.finish(list.close())

@@ -78,6 +78,16 @@ describe('the queue of callbacks', () => {
     expect(await slices(8)).toEqual([2, 2, 2, 2])
   })
 
+  it('does not lengthen a pause for the calls that a full queue runs in it', async () => {
+    const { queue, work } = setUp()
+    queue.add(work(10))
+    for (let turns = 0; turns < 5; turns++) {
+      queue.add(work(0), 16 * 1024 * 1024)
+      await turn()
+    }
+    expect(queue.isFree).toBe(true)
+  })
+
   it('lets no callback pass one that is queued', () => {
     const { queue, work } = setUp()
     queue.add(work(0))

@@ -41,9 +41,9 @@ export async function link(from, { list }) {
 /** Keeps a member's queue of callbacks paused until the result is called, as a long backlog would. */
 export function hold({ list }) {
   const { callbacks } = list.internal.unfinished
-  Object.defineProperty(callbacks, 'isPaused', { get: () => true, set() {} })
+  Object.defineProperty(callbacks.slices, 'isPaused', { value: true, configurable: true })
   const release = () => {
-    Object.defineProperty(callbacks, 'isPaused', { value: false, writable: true })
+    delete callbacks.slices.isPaused
     return callbacks.passed()
   }
   // A member's shutdown waits for its queue.

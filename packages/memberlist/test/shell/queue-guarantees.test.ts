@@ -1,5 +1,6 @@
 // What waiting in the queue of callbacks must not change. Throughput is in callback-queue.test.ts.
 
+import { getEventListeners } from 'node:events'
 import { setImmediate as turn } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { globalClock, realTimers } from '../../src/clock.ts'
@@ -76,7 +77,7 @@ describe('the order on a link', () => {
     client.compute(500)
     const call = client.links.request('server', 'rows', '', patient).then(() => seen.push('reply'))
     // A store's request waits for nothing, so it shows that the first reply has arrived.
-    await until(() => client.list.internal.unfinished.callbacks.added > 1)
+    await until(() => client.list.internal.unfinished.callbacks.tasks.size > 1)
     await client.links.ask('server', 'hearsay:nothing', content)
     await Promise.all([release(), call])
     expect(seen).toEqual(expected)
@@ -96,6 +97,13 @@ describe('the order on a link', () => {
     expect(await codeOf(call)).toBe('done')
   })
 
+  it('stops listening to the signal once the reply has arrived', async () => {
+    const { client } = await pair()
+    const { signal } = new AbortController()
+    await codeOf(client.links.request('server', 'nothing', '', { ...patient, signal }))
+    expect(getEventListeners(signal, 'abort')).toEqual([])
+  })
+
   it('lets the caller continue before a message that follows its reply', async () => {
     const { client, server, seen, send } = await pair(0)
     server.links.handle('rows', () => void send.sendReliable())
@@ -103,7 +111,7 @@ describe('the order on a link', () => {
     const call = client.links.request('server', 'rows', '', patient).then(() => seen.push('reply'))
     await until(() => client.list.internal.links.replies.isWaiting)
     void send.sendReliable()
-    await until(() => client.list.internal.unfinished.callbacks.added === 2)
+    await until(() => client.list.internal.unfinished.callbacks.tasks.size === 2)
     await Promise.all([release(), call])
     expect(seen).toEqual(['row', 'reply', 'row'])
   })
@@ -145,7 +153,7 @@ describe('ReplyOrder', () => {
         vi.advanceTimersByTime(10)
         return false
       })
-      order.queued(peer, kind)
+      order.queued(peer, kind, queue.newest)
     }
     const request = (name = 'reply', timeoutMs = 100_000) =>
       order.inOrder('a', timeoutMs, () => seen.push(name))
@@ -235,6 +243,63 @@ describe('ReplyOrder', () => {
     expect(seen).toEqual([kind, 'first', 'second'])
   })
 
+  it.each([
+    ['an overload', 100_000, 500],
+    ['its timeout', 100, 0],
+  ])('takes earlier replies along at %s', async (_, timeoutMs, backlogMs) => {
+    const { queue, seen, arrive, request } = setUp()
+    const first = request('first')
+    arrive('request')
+    vi.advanceTimersByTime(backlogMs)
+    const second = request('second', timeoutMs)
+    vi.advanceTimersByTime(100)
+    first(value)
+    second(value)
+    await queue.passed()
+    expect(seen).toEqual(['first', 'second', 'request'])
+  })
+
+  it('lets the caller of a reply that was taken along continue before a full queue runs', async () => {
+    const { queue, order, seen, arrive, request } = setUp()
+    times(2, () => arrive('request'))
+    order.inOrder(
+      'a',
+      100_000,
+      () =>
+        void Promise.resolve()
+          .then()
+          .then(() => seen.push('caller')),
+    )(value)
+    await turn()
+    request('reply', 0)(value)
+    arrive('message')
+    queue.add(() => false, 16 * 1024 * 1024)
+    await queue.passed()
+    expect(seen.indexOf('caller')).toBeLessThan(seen.indexOf('message'))
+  })
+
+  it('takes no tick for the calls that follow a delayed reply', async () => {
+    const { queue, arrive, request } = setUp()
+    const nextTick = vi.spyOn(realTimers, 'nextTick')
+    onTestFinished(() => vi.restoreAllMocks())
+    times(2, () => arrive('message'))
+    request()(value)
+    times(2, () => arrive('message'))
+    await queue.passed()
+    expect(nextTick).toHaveBeenCalledOnce()
+  })
+
+  it('keeps a reply waiting although another request times out without one', async () => {
+    const { queue, seen, arrive, request } = setUp()
+    const [first, late] = [request('first'), request('late', 100)]
+    arrive('request')
+    first(value)
+    vi.advanceTimersByTime(100)
+    late({ outcome: 'late' })
+    await queue.passed()
+    expect(seen).toEqual(['late', 'request', 'first'])
+  })
+
   it('delays no reply once the calls of its peer have started', async () => {
     const { queue, seen, arrive, request } = setUp()
     arrive('message')
@@ -251,12 +316,21 @@ describe('ReplyOrder', () => {
     onTestFinished(() => vi.restoreAllMocks())
     times(2, () => {
       queue.add(() => void seen.push('message'))
-      order.queued('a', 'message')
+      order.queued('a', 'message', queue.newest)
       request()(value)
     })
     await turn()
     expect(seen).toEqual(['message', 'reply', 'message', 'reply'])
     for (const cost of costs) expect(cost).not.toHaveBeenCalled()
+  })
+
+  it('needs one timer for all waiting replies', async () => {
+    const { queue, arrive, request } = setUp()
+    times(3, () => arrive('message'))
+    times(5, () => request()(value))
+    await turn()
+    expect(vi.getTimerCount()).toBe(1)
+    await queue.passed()
   })
 
   it('ends a wait once if its timeout passes during the first slice', async () => {
@@ -288,12 +362,12 @@ describe('ReplyOrder', () => {
     }
   })
 
-  it('leaves no record of a wait in the queue', async () => {
+  it('leaves no record of a task in the queue', async () => {
     const { queue, arrive, request } = setUp()
     arrive('message')
     request()(value)
     await queue.passed()
-    expect(queue.waiters.size).toBe(0)
+    expect(queue.newest).toBeUndefined()
   })
 
   it('forgets the peers whose calls have all started', async () => {
@@ -301,7 +375,7 @@ describe('ReplyOrder', () => {
     arrive('message', 'a')
     await queue.passed()
     arrive('message', 'b')
-    expect([...order.newest.keys()]).toEqual(['b'])
+    expect([...order.peers.keys()]).toEqual(['b'])
   })
 })
 
@@ -333,7 +407,7 @@ describe('streams whose messages wait', () => {
   it('count their data once, so that 9 MiB do not end the pauses', { tags: 'slow' }, async () => {
     const { cluster, a, b, heard } = await pair()
     void codeOf(a.sendReliable(b.bound, Buffer.alloc(9 * 1024 * 1024)))
-    while (b.internal.unfinished.callbacks.added < 2) await cluster.elapse(10)
+    while (b.internal.unfinished.callbacks.tasks.size < 2) await cluster.elapse(10)
     expect(heard.length).toBe(0)
   })
 
@@ -369,7 +443,7 @@ describe('a sender that shuts down behind a backlog', () => {
     b.list.on('message', listener)
     const release = hold(b)
     const sent = codeOf(a.list.sendReliable('b', 'x'))
-    await until(() => b.list.internal.unfinished.callbacks.added === 1)
+    await until(() => b.list.internal.unfinished.callbacks.tasks.size === 1)
     await a.list.shutdown()
     expect(await sent).toBe('ERR_CLOSED')
     await release()

@@ -154,10 +154,10 @@ export class MemberLinks implements AsyncDisposable {
     if (signal?.aborted) throw aborted()
     let unwatch: (() => void) | undefined
     const settled = new Promise<RequestResult>((resolve, reject) => {
-      let arrived: RequestResult | undefined
+      let stopWaiting: (() => void) | undefined
       const abort = (): void => {
         // Like the timeout, the signal hands over a result that only waits for earlier calls.
-        if (arrived !== undefined) resolve(arrived)
+        if (stopWaiting !== undefined) stopWaiting()
         else {
           cancel?.()
           reject(aborted())
@@ -166,14 +166,15 @@ export class MemberLinks implements AsyncDisposable {
       if (signal) unwatch = onAbort(signal, abort)
       const resolveInOrder = this.shared.replies.inOrder(member, timeoutMs, resolve)
       const settle = (result: RequestResult): void => {
-        arrived = result
-        resolveInOrder(result)
+        stopWaiting = resolveInOrder(result)
       }
       const request = { handler: name, key: undefined, timeoutMs, form: RAW, data: bytes, settle }
       const cancel = this.shared.request(member, request)
       if (cancel === undefined) reject(requestError(member, name, { outcome: 'overload' }))
     })
-    const result = await this.shared.unfinished.requests.track(settled).finally(unwatch)
+    // A `finally` would delay this reply, so that a later one without a signal could pass it.
+    if (unwatch) void settled.then(unwatch, unwatch)
+    const result = await this.shared.unfinished.requests.track(settled)
     if (result.outcome === 'value') {
       const reply = toBytes(result).data
       return Buffer.from(reply.buffer, reply.byteOffset, reply.length)

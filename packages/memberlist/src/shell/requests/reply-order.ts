@@ -1,6 +1,7 @@
-import type { CancelTimer, Clock } from '../../clock.ts'
+import type { Clock } from '../../clock.ts'
 import type { RequestResult } from '../../links/requests/types.ts'
-import type { CallbackQueue } from '../events/callback-queue.ts'
+import { type Place, Queue } from '../../queue.ts'
+import type { CallbackQueue, Task } from '../events/callback-queue.ts'
 
 /** A member is overloaded once a task has been waiting in its queue of callbacks for this long. */
 const OVERLOAD_MS = 500
@@ -9,22 +10,30 @@ const MAX_BYTES = 64 * 1024 * 1024
 /** The memory that a waiting reply takes besides its data. */
 const REPLY_BYTES = 2_048
 
-type Settle = (result: RequestResult) => void
+/** A peer with calls in the queue of callbacks. Its messages and requests are numbered from 1. */
+class Peer {
+  lastCall = 0
+  lastMessage = 0
+  lastStarted = 0
+  /** Whether a reply was settled since the last call ran. Its caller may not have continued yet. */
+  hasSettled = false
+  /** The waiting replies, in the order of arrival. */
+  readonly replies = new Queue<Reply>()
+}
 
-type Kind = 'message' | 'request'
-
-/** A reply's wait for one task. */
-interface Wait {
+/** A waiting reply. `lastCall` and `lastMessage` are those of its peer at its arrival. */
+interface Reply {
+  readonly lastCall: number
+  readonly lastMessage: number
   readonly deadline: number
-  /** Undefined once the wait has ended. */
-  done: (() => void) | undefined
-  cancelTimer: CancelTimer | undefined
+  readonly overloadAt: number
+  readonly end: () => void
+  passesRequests?: true
 }
 
 /**
- * Keeps a peer's reply behind the messages and requests that arrived before it on the same link, and
- * that still wait in the queue of callbacks. A handler can thus send rows, and then reply "done".
- * A reply waits at most until its request's timeout.
+ * Keeps a peer's reply behind its earlier messages, requests and replies, at most until the timeout.
+ * A handler can thus send rows, and then reply "done".
  *
  * If we sent our request during a backlog, its reply waits for the peer's requests only until that
  * backlog is `OVERLOAD_MS` old. Otherwise, a handler that calls its caller would wait for the whole
@@ -33,11 +42,9 @@ interface Wait {
 export class ReplyOrder {
   private readonly callbacks: CallbackQueue
   private readonly clock: Clock
-  /** The number of each peer's newest task of each kind, or 0. */
-  private readonly newest = new Map<string, Record<Kind, number>>()
-  /** The waits that began in this turn of the event loop. Most end in it too, and need no timer. */
-  private readonly untimed: Wait[] = []
+  private readonly peers = new Map<string, Peer>()
   private bytes = 0
+  private isPolling = false
 
   constructor(callbacks: CallbackQueue, clock: Clock) {
     this.callbacks = callbacks
@@ -49,71 +56,79 @@ export class ReplyOrder {
     return this.bytes > 0
   }
 
-  /** Records that the newest task in the queue came from this peer. */
-  queued(peer: string, kind: Kind): void {
-    const { added, started } = this.callbacks
-    let tasks = this.newest.get(peer)
-    if (tasks === undefined) {
-      // If no other task is waiting, all records are outdated.
-      if (added - started === 1) this.newest.clear()
-      tasks = { message: 0, request: 0 }
-      this.newest.set(peer, tasks)
+  /** Records that a call of this peer has been queued as that task. */
+  queued(name: string, kind: 'message' | 'request', task: Task): void {
+    const peer = this.peers.get(name) ?? new Peer()
+    if (++peer.lastCall === 1) this.peers.set(name, peer)
+    if (kind === 'message') peer.lastMessage = peer.lastCall
+    task.afterRun = () => {
+      if (++peer.lastStarted === peer.lastCall) this.peers.delete(name)
+      release(peer)
+      const { hasSettled } = peer
+      peer.hasSettled = false
+      return hasSettled
     }
-    tasks[kind] = added
   }
 
-  /** Wraps the `settle` of a request that is about to be sent, so that its result waits its turn. */
-  inOrder(peer: string, timeoutMs: number, settle: Settle): Settle {
+  /**
+   * Wraps the `settle` of a request that is about to be sent, so that its result waits its turn. If
+   * the result may have to wait, the wrapper returns a function that ends the wait.
+   */
+  inOrder(name: string, timeoutMs: number, settle: (result: RequestResult) => void) {
     const { callbacks, clock } = this
-    const { waitedMs } = callbacks
     const sentAt = clock.now()
-    const forRequestsMs =
-      waitedMs === undefined ? timeoutMs : Math.min(timeoutMs, OVERLOAD_MS - waitedMs)
-    return (result) => {
-      const tasks = this.newest.get(peer)
-      const isNext =
-        tasks === undefined || Math.max(tasks.message, tasks.request) <= callbacks.started
+    const deadline = sentAt + timeoutMs
+    const overloadAt = sentAt + OVERLOAD_MS - (callbacks.waitedMs ?? -Infinity)
+    return (result: RequestResult): (() => void) | undefined => {
+      const peer = this.peers.get(name)
+      if (peer === undefined || result.outcome === 'late') {
+        settle(result)
+        return undefined
+      }
       const bytes = REPLY_BYTES + ('data' in result ? result.data.length : 0)
-      if (isNext || this.bytes + bytes > MAX_BYTES) {
-        settle(result)
-        return
-      }
       this.bytes += bytes
-      let waits = 2
-      const done = (): void => {
-        if (--waits > 0) return
+      const end = (): void => {
         this.bytes -= bytes
+        peer.hasSettled = true
         settle(result)
       }
-      this.waitFor(tasks.message, sentAt + timeoutMs, done)
-      this.waitFor(tasks.request, sentAt + forRequestsMs, done)
+      const { lastCall, lastMessage, replies } = peer
+      const place = replies.push({ lastCall, lastMessage, deadline, overloadAt, end })
+      expire(peer, place, this.bytes > MAX_BYTES ? deadline : clock.now())
+      // Most waits end in this turn of the event loop, and need no timer.
+      if (!this.isPolling) clock.defer(this.poll)
+      this.isPolling = true
+      return () => expire(peer, place, deadline)
     }
   }
 
-  /** Calls `done` once, when the task has started or the deadline has passed. */
-  private waitFor(task: number, deadline: number, done: () => void): void {
-    if (task <= this.callbacks.started || deadline <= this.clock.now()) {
-      done()
-      return
-    }
-    const wait: Wait = { deadline, done, cancelTimer: undefined }
-    this.callbacks.after(task, () => end(wait))
-    if (this.untimed.push(wait) === 1) this.clock.defer(this.setTimers)
-  }
-
-  private readonly setTimers = (): void => {
-    for (const wait of this.untimed.splice(0)) {
-      if (wait.done === undefined) continue
-      const leftMs = wait.deadline - this.clock.now()
-      if (leftMs > 0) wait.cancelTimer = this.clock.after(leftMs, () => end(wait))
-      else end(wait)
-    }
+  /** Polls the waiting replies. They wait only behind a backlog, so the process is awake anyway. */
+  private readonly poll = (): void => {
+    const now = this.clock.now()
+    for (const peer of this.peers.values())
+      for (const place of peer.replies.places()) expire(peer, place, now)
+    this.isPolling = this.isWaiting
+    if (this.isPolling) this.clock.after(1, this.poll)
   }
 }
 
-function end(wait: Wait): void {
-  const { done, cancelTimer } = wait
-  wait.done = undefined
-  cancelTimer?.()
-  done?.()
+/** Settles the replies whose calls have started. */
+function release({ replies, lastStarted }: Peer): void {
+  for (let reply = replies.first; reply !== undefined; reply = replies.first) {
+    if (lastStarted < (reply.passesRequests ? reply.lastMessage : reply.lastCall)) break
+    replies.shift()?.end()
+  }
+}
+
+/**
+ * Applies the limits that a reply has reached at that time. A reply that stops waiting for requests
+ * takes the earlier replies along, but not past a message, which their callers may rely on.
+ */
+function expire(peer: Peer, place: Place<Reply>, time: number): void {
+  const { deadline, overloadAt, end } = place.item
+  if (time < Math.min(deadline, overloadAt)) return
+  let each: Place<Reply> | undefined = place
+  for (; each && !each.item.passesRequests; each = each.previous) each.item.passesRequests = true
+  release(peer)
+  if (time >= deadline && peer.replies.remove(place)) end()
 }

@@ -164,11 +164,12 @@ export class SharedLinks {
 
   private requested(request: IncomingRequest, node: LinkNode): void {
     const { callbacks } = this.unfinished
-    const { added } = callbacks
+    const before = callbacks.newest
     const isMessage = this.list.internal.messages.take(request, node)
     if (!isMessage) this.serve(request, (response) => node.respond(request, response))
-    if (callbacks.added > added)
-      this.replies.queued(request.from, isMessage ? 'message' : 'request')
+    const task = callbacks.newest
+    if (task && task !== before)
+      this.replies.queued(request.from, isMessage ? 'message' : 'request', task)
   }
 
   private async closePort(): Promise<void> {
