@@ -15,12 +15,28 @@ export function isBackgroundJob(): boolean {
   return own !== undefined && own.foregroundGroup > 0 && own.foregroundGroup !== own.group
 }
 
-/** Whether the command that began our job is another program than `hearsay` or `npx hearsay`. */
+/** Whether the command that began our job is neither `hearsay` nor a launcher that runs only it. */
 export function isPartOfScript(): boolean {
   const own = statusOf(process.pid)
   if (own === undefined) return false
   const first = firstOfJob(own)
-  return first !== own && !/^npm exec @?hearsay/.test(first.command)
+  return first !== own && !isLauncher(first.command, process.argv.slice(2))
+}
+
+const shell = /(^|[ /])(a|ba|da|k|z|t?c|fi)?sh /
+const hearsay = /[ /]@?hearsay(\/cli|\.js)?(@\S+)?$/
+
+/**
+ * Whether a command line only starts `hearsay` with these arguments, as `pnpm hearsay keys use ID`
+ * and `sudo hearsay keys use ID` do. A line with a shell or with several commands is a script.
+ */
+export function isLauncher(command: string, words: readonly string[]): boolean {
+  // npm rewrites its command line, and may leave arguments out.
+  if (/^npm exec @?hearsay/.test(command)) return true
+  const ending = ` ${words.join(' ')}`.replaceAll(/\s+/g, ' ').trimEnd()
+  if (!command.endsWith(ending)) return false
+  const start = command.slice(0, -ending.length)
+  return hearsay.test(start) && !shell.test(start) && !/[;&|]/.test(start)
 }
 
 /** Returns the oldest ancestor in the same job, or the process itself. */
@@ -32,7 +48,8 @@ function firstOfJob(child: ProcessStatus): ProcessStatus {
 function statusOf(pid: number): ProcessStatus | undefined {
   if (process.platform === 'win32' || pid === 0) return undefined
   const columns = ['-o', 'ppid=', '-o', 'pgid=', '-o', 'tpgid=', '-o', 'args=']
-  const ps = spawnSync('ps', [...columns, '-p', String(pid)], { encoding: 'utf8' })
+  // Without `-ww`, `ps` may cut the command line off at the terminal's width.
+  const ps = spawnSync('ps', ['-ww', ...columns, '-p', String(pid)], { encoding: 'utf8' })
   if (ps.status !== 0) return undefined
   const words = ps.stdout.trim().split(/\s+/)
   const [parent, group, foregroundGroup] = words.map(Number)
