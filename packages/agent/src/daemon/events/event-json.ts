@@ -1,4 +1,4 @@
-import type { JoinResult, Member, MemberlistEvent } from '@hearsay/memberlist'
+import type { JoinOutcome, JoinResult, Member, MemberlistEvent } from '@hearsay/memberlist'
 import { base64 } from '../../contract/bytes-json.ts'
 import type { AgentEvent, JoinedJson } from '../../contract/schemas.ts'
 import { memberJson } from './member-json.ts'
@@ -58,10 +58,21 @@ function about<Name extends string>(event: Name, { member }: { readonly member: 
   return { event, member: memberJson(member) }
 }
 
-export function joinedJson({ joined, outcomes }: Omit<JoinResult, 'errors'>): JoinedJson {
+export function joinedJson(result: Omit<JoinResult, 'errors'>): JoinedJson {
+  // A restarted agent tries a member both as a `--join` address and as the `name/address` that it
+  // has saved. If both attempts end alike, they count as one.
+  const unnamed = new Set(result.outcomes.filter(({ name }) => name === undefined).map(endingOf))
+  const isRepeat = (outcome: JoinOutcome): boolean =>
+    outcome.name !== undefined && unnamed.has(endingOf(outcome))
+  const outcomes = result.outcomes.filter((outcome) => !isRepeat(outcome))
+  const repeats = result.outcomes.filter((each) => isRepeat(each) && !each.local && !each.error)
   const addresses = [...new Set(outcomes.map(({ address }) => address))]
   const errors = outcomes.flatMap(({ address, error }) =>
     error === undefined ? [] : [{ address, code: error.code, detail: error.message }],
   )
-  return { addresses, reached: joined, errors }
+  return { addresses, reached: result.joined - repeats.length, errors }
+}
+
+function endingOf({ resolved, local, error }: JoinOutcome): string {
+  return JSON.stringify([resolved?.host, resolved?.port, local, error?.code])
 }
