@@ -383,3 +383,29 @@ test("export and import avoid Node's global HTTP agent, which may lead to a prox
   expect((await ask(['kv', 'import', file])).exitCode).toBe(0)
   expect(viaGlobalAgent).not.toHaveBeenCalled()
 })
+
+test.each([
+  ['.ndjson.gz', true],
+  ['.ZST', true],
+  ['.gz.ndjson', false],
+])('An export to a name that ends in %s warns that it is plain text: %s', async (end, isWarned) => {
+  const { ask, file } = await agentWith(['a'])
+  const { exitCode, stderr } = await ask(['kv', 'export', file + end])
+  expect([exitCode, stderr.includes('is plain text')]).toEqual([0, isWarned])
+})
+
+test.each([
+  ['export', ['--prefix', 'x'], true],
+  ['export', ['--prefix', 'a'], false],
+  ['import', ['--prefix', 'x'], true],
+  ['import', ['--prefix', 'a'], false],
+  ['import', ['--prefix', 'expired'], false],
+])('`kv %s` with %j warns that no key matches: %s', async (verb, flags, isWarned) => {
+  const { ask, file } = await agentWith(['a'])
+  writeFileSync(
+    file,
+    exportOf({ key: 'a' }, { key: 'expired', expiresAt: '2020-01-01T00:00:00.000Z' }),
+  )
+  const { exitCode, stderr } = await ask(['kv', verb, file, ...flags])
+  expect([exitCode, stderr.includes('Warning: no key')]).toEqual([0, isWarned])
+})

@@ -22,6 +22,7 @@ interface Totals {
 type Lines = AsyncIterable<string | Buffer>
 
 const prefixFlag = single('TEXT', 'only keys with this prefix', (text) => text)
+const compressedName = /\.(t?gz|gzip|bz2|xz|zstd?|lz4|br|zip|7z)$/i
 
 export const kvExport = clientCommand({
   description:
@@ -90,6 +91,13 @@ export const kvExport = clientCommand({
     })
     if (isQuiet) return
     if (lack !== undefined) output.narrate(`Warning: this agent ${lack}`)
+    if (values.prefix && totals.keys === 0)
+      output.narrate(`Warning: no key begins with "${values.prefix}", so the export is empty.`)
+    if (compressedName.test(file)) {
+      output.narrate(
+        `Warning: ${file} is plain text, despite its name. To compress a backup, pipe \`hearsay kv export\` through gzip.`,
+      )
+    }
     const summary = `Exported ${totalsText(totals)}.`
     if (file === '-') output.narrate(summary)
     else output.answer(totals, [summary])
@@ -168,6 +176,8 @@ export const kvImport = clientCommand({
     const skipped = totals.expired > 0 ? `, and skipped ${totals.expired} that had expired` : ''
     if (others > 0)
       output.narrate(`Keys skipped because they do not begin with "${prefix}": ${others}.`)
+    if (prefix && totals.keys + totals.expired === 0)
+      output.narrate(`Warning: no key in the backup begins with "${prefix}". Nothing was imported.`)
     output.answer(totals, [`Imported ${totalsText(totals)}${skipped}.`])
   },
 })
