@@ -53,7 +53,10 @@ export class DataDirectory {
   storage: WatchedFiles | undefined
   private readonly lockPath: string
   private saved = ''
-  /** The content of `members.json` that the disk has refused. Later changes build on it. */
+  /**
+   * The latest content for `members.json`, if writing the file has failed. `read` returns it instead
+   * of the outdated file, so that the next successful write includes every change.
+   */
   private unsaved: z.infer<typeof membersSchema> | undefined
   /** The texts of `agent.pid` and `agent.started` by path, if the disk accepted the writes. */
   private readonly written = new Map<string, string>()

@@ -180,7 +180,10 @@ export function checkNotLeaving({ isLeaving }: AgentServices): void {
 
 type KeyInput = RouteInput<{ readonly key?: string | undefined }, unknown>
 
-/** Returns the request's key. One that is not 1 to 512 bytes of UTF-8 is refused as a client error. */
+/**
+ * Returns the key that the request names.
+ * @throws HttpProblem with status 400 if the key is empty, longer than 512 bytes, or not UTF-8
+ */
 function keyOf({ parameters, query }: KeyInput): string {
   const key = requestedKey(parameters, query)
   const bytes = Buffer.byteLength(key)
