@@ -227,16 +227,17 @@ const pair = /^([A-Za-z0-9_.-]+)=(.*)$/s
  */
 export function readMetadata(texts: readonly string[]): Uint8Array | undefined {
   if (texts.length === 0) return undefined
-  const pairs = texts.map((text) => pair.exec(text))
-  const plain = pairs.filter((each) => each === null).length
-  if (plain > 0 && texts.length > 1) {
-    throw new Refusal(takes, 'a plain value combined with other values')
-  }
-  const text =
-    plain === 1
-      ? (texts[0] ?? '')
-      : JSON.stringify(Object.fromEntries(pairs.map((each) => [each?.[1], each?.[2]])))
-  const bytes = new TextEncoder().encode(text)
+  const pairs = readPairs(texts)
+  const bytes = new TextEncoder().encode(pairs === undefined ? texts[0] : JSON.stringify(pairs))
   if (bytes.length > limits.metaBytes) throw new Refusal(takes, `${bytes.length} bytes`)
   return bytes
+}
+
+/** Reads the KEY=VALUE pairs of `--meta`. Returns undefined for a single plain value. */
+export function readPairs(texts: readonly string[]): Record<string, string> | undefined {
+  const pairs = texts.map((text) => pair.exec(text)).filter((each) => each !== null)
+  if (pairs.length === texts.length)
+    return Object.fromEntries(pairs.map(([, name, value]) => [name, value]))
+  if (texts.length === 1) return undefined
+  throw new Refusal(takes, 'a plain value combined with other values')
 }

@@ -61,7 +61,8 @@ function parse(path: string): object {
   )
 }
 
-function texts(path: string, name: string, value: unknown): string[] {
+/** Converts a JSON value into the texts that a flag would be given. `path` names it in errors. */
+export function texts(path: string, name: string, value: unknown): string[] {
   if (typeof value === 'string') return [value]
   if (typeof value === 'number' || typeof value === 'boolean') return [String(value)]
   if (Array.isArray(value))

@@ -2,12 +2,14 @@ import { setMaxListeners } from 'node:events'
 import { isGoExampleMessage, type KeyValueStore, type KvEventMap } from '@hearsay/kv'
 import { handOverKeys, onSourceLost } from '@hearsay/kv/internal'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
-import { isSerfMessage, type Serf } from '@hearsay/serf'
+import { isSerfMessage, type Serf, type Tags } from '@hearsay/serf'
 import { type Inspector, text as isText } from 'hearsay/internal'
-import { tagsFromMetadata } from '../configuration/tags.ts'
+import { readTags } from '../configuration/tags.ts'
 import { base64 } from '../contract/bytes-json.ts'
 import { copyRemedy } from '../contract/copy-remedy.ts'
+import { HttpProblem } from '../contract/problem.ts'
 import type { DismissedJson, JoinedJson, MemberJson } from '../contract/schemas.ts'
+import { reasonOf } from '../failure.ts'
 import { Diagnosis } from './diagnosis/diagnosis.ts'
 import { FailureTracker } from './diagnosis/failure-tracker.ts'
 import { GoExampleWriters } from './diagnosis/go-example-writers.ts'
@@ -253,11 +255,9 @@ export class Agent implements AgentServices, Disposable {
     })
   }
 
-  updateMeta(bytes: Uint8Array, timeoutMs: number): Promise<void> {
+  async updateMeta(bytes: Uint8Array, timeoutMs: number): Promise<void> {
     const { serf, list } = this.parts
-    return (
-      serf?.setTags(tagsFromMetadata(bytes), { timeoutMs }) ?? list.updateMeta(bytes, { timeoutMs })
-    )
+    await (serf?.setTags(tagsOfBody(bytes), { timeoutMs }) ?? list.updateMeta(bytes, { timeoutMs }))
   }
 
   private followStore(): void {
@@ -475,6 +475,15 @@ const handOverKeysMs = 24_000
  * is long, because that member must copy every key, not only the last few writes.
  */
 const firstCopyLeaveMs = 40_000
+
+function tagsOfBody(bytes: Uint8Array): Tags {
+  try {
+    return readTags(bytes)
+  } catch (error) {
+    const hint = 'Send KEY=VALUE pairs, or a JSON object such as {"role":"web"}.'
+    throw new HttpProblem('ERR_BODY', reasonOf(error), { hint })
+  }
+}
 
 async function attempt(
   list: Pick<AgentMemberlist, 'join'>,

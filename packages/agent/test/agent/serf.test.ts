@@ -1,8 +1,9 @@
+import { encodeTags } from '@hearsay/serf'
 import { expect, test } from 'vitest'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
-import { tagsFromMetadata } from '../../src/configuration/tags.ts'
+import { readTags, tagsFromMetadata } from '../../src/configuration/tags.ts'
 
 const configure = (commandLine) =>
   agentConfiguration(resolveFlags(agentFlags, { commandLine, environment: {} }))
@@ -14,8 +15,35 @@ test.each([
   ['', {}],
   ['{"dc":"a"}', { dc: 'a' }],
   ['db', { role: 'db' }],
+  ['1.0', { role: '1.0' }],
+  [' ', { role: ' ' }],
+  ['[eu] web', { role: '[eu] web' }],
+  ['"a" or "b"', { role: '"a" or "b"' }],
+  ['role=web', { role: 'web' }],
+  ['role=web,weight=5\n', { role: 'web', weight: '5' }],
+  ['role=web zone=a', { role: 'web', zone: 'a' }],
+  ['url=/?a=1', { url: '/?a=1' }],
+  ['{"weight":5,"on":true,"zones":["a","b"]}', { weight: '5', on: 'true', zones: 'a,b' }],
+  ['{"a/b=":"c=d"}', { 'a/b=': 'c=d' }],
+  ['["role=web","zones=a,b=c"]', { role: 'web', zones: 'a,b=c' }],
+  ['"role=web"', { role: 'web' }],
+  ['[]', {}],
+  [encodeTags({ dc: 'a' }), { dc: 'a' }],
 ])('the metadata %j is converted to the Serf tags %j', (meta, tags) => {
-  expect(tagsFromMetadata(Buffer.from(meta))).toEqual(tags)
+  expect(readTags(Buffer.from(meta))).toEqual(tags)
+})
+
+test.each([
+  ['{"role":"web",}', /is not JSON/],
+  ['{"role":null}', /"role" is null/],
+  ['["web","dc=a"]', /a plain value combined/],
+  [[0xff, 0x81], /Serf's encoding/],
+])('the metadata %j is refused as tags', (meta, reason) => {
+  expect(() => readTags(Buffer.from(meta))).toThrow(reason)
+})
+
+test('an agent starts with invalid JSON in --meta as its role', () => {
+  expect(tagsFromMetadata(Buffer.from('{web'))).toEqual({ role: '{web' })
 })
 
 test.each([

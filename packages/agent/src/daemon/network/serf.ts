@@ -1,7 +1,6 @@
 import type { Member } from '@hearsay/memberlist'
 import { decodeTags, serfSettings, type Tags } from '@hearsay/serf'
-
-const TAGS_MARKER = 0xff
+import { TAGS_MARKER } from '../../configuration/tags.ts'
 
 /** Returns the member's Serf tags, or undefined if the member does not run the Serf protocol. */
 export function serfTags(member: Member): Tags | undefined {

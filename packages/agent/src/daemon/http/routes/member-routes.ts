@@ -86,7 +86,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'PUT /v1/self/meta',
-      summary: 'Replace the metadata of this agent',
+      summary: 'Replace the metadata of this agent, or with --serf its tags, until it restarts',
       body: { maxBytes: limits.metaBytes },
       answer: { description: 'The member with its new metadata', json: memberSchema },
       handle: async ({ bytes }) => {
