@@ -161,6 +161,13 @@ export const keysSchema = object('Keys', {
     )
     .optional()
     .describe('The other members that have reported their keys, with `?members` only'),
+  down: z
+    .array(text)
+    .optional()
+    .describe('The members that have failed or have recently stopped, with `?members` only'),
+  unused: text
+    .optional()
+    .describe('The id of a given key that the saved keys override, with `?members` only'),
 })
 export type KeysJson = z.infer<typeof keysSchema>
 

@@ -168,6 +168,7 @@ export class Agent implements AgentServices, Disposable {
       dataDir: parts.data?.path,
       isDataGone: () => this.readiness.isDataGone,
       copyOf: () => this.copyOf,
+      unusedKeyId: () => this.keys.unusedId,
       http: () => this.http,
       goExampleWriters: new GoExampleWriters(parts.list, (name) => this.warnOfGoExample(name)),
       onCutOff: (isCutOff) => this.readiness.foundCutOff(isCutOff),

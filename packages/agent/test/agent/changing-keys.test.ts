@@ -1,5 +1,5 @@
 // @module-tag slow
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -67,6 +67,56 @@ test('After a restart, an agent uses its saved gossip key instead of --key, and 
       { name: 'unused-key', value: [shown(NEW)], label: '--key' },
     ])
   }
+})
+
+test.each([
+  ['all rounds', [OLD]],
+  ['the last two rounds', [OLD, NEW]],
+])(
+  'An agent that has missed %s of a rotation rejoins after the command that doctor prints',
+  async (_, saved) => {
+    const data = disk()
+    const first = await agent(...saved.flatMap((key) => ['--key', key]), ...data)
+    await first.put('own')
+    await first.stop()
+    const seed = await agent('--key', NEW)
+    const again = await agent('--key', NEW, '--join', seed.gossip, ...data)
+    const command = await eventually(async () => {
+      const verdicts = JSON.parse((await again.command('doctor')).stdout)
+      expect(verdicts).toMatchObject([{ why: expect.stringContaining(keyId(readKey(NEW))) }])
+      return verdicts[0].steps[0].command
+    })
+    await run(command.split(' ').slice(1))
+    await eventually(async () => expect(await seed.get('/v1/kv/own')).toBe(42))
+  },
+)
+
+test('The id of the given key is refused again once that key has been used and removed', async () => {
+  const data = disk()
+  await (await agent('--key', OLD, ...data)).stop()
+  const { command } = await agent('--key', NEW, ...data)
+  const id = keyId(readKey(NEW))
+  const codes = []
+  for (const step of [`use ${id}`, `use ${OLD}`, `remove ${id}`, `use ${id}`])
+    codes.push((await command('keys', ...step.split(' '))).exitCode)
+  expect(codes).toEqual([0, 0, 0, 1])
+})
+
+test('`keys remove` names an agent that was stopped', async () => {
+  const keys = ['--key', NEW, '--key', OLD]
+  const a = await agent('--name', 'a', ...keys)
+  const b = await agent('--name', 'b', '--join', a.gossip, ...keys)
+  await eventually(async () => expect((await a.get('/v1/keys?members')).members).toHaveLength(1))
+  await b.stop()
+  await eventually(async () => expect((await a.get('/v1/keys?members')).down).toEqual(['b']))
+  expect((await a.command('keys', 'remove', OLD)).stderr).toContain('b is down')
+})
+
+test('A saved member that has not come back since the restart counts as down', async () => {
+  const data = disk()
+  writeFileSync(join(data[1], 'members.json'), '{"name":"a","members":["b/127.0.0.1:1"]}')
+  const { get } = await agent('--name', 'a', '--key', OLD, ...data)
+  expect((await get('/v1/keys?members')).down).toEqual(['b'])
 })
 
 test('When `keys use` is given a gossip key that was never added, the agent logs how to switch back and lists the new key in /v1/config', async () => {

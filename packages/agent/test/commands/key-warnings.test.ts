@@ -11,7 +11,7 @@ const [oldId, newId] = [OLD, NEW].map((key) => keyId(readKey(key)))
  * Runs `hearsay keys` against a fake agent, and returns the methods of its calls too.
  * @param refusal the error code with which the agent answers the question about the members
  */
-async function keys(words, { own = [oldId], others = { b: [oldId] }, refusal, io } = {}) {
+async function keys(words, { own = [oldId], others = { b: [oldId] }, refusal, io, more } = {}) {
   const methods = []
   const server = createServer((request, response) => {
     if (request.url.startsWith('/v1/keys')) methods.push(request.method)
@@ -24,7 +24,7 @@ async function keys(words, { own = [oldId], others = { b: [oldId] }, refusal, io
     const keys = own.map((id, index) => ({ id, bytes: 32, primary: index === 0 }))
     const members = Object.entries(others).map(([name, ids]) => ({ name, ids }))
     response.writeHead(200, { 'content-type': 'application/json' })
-    response.end(JSON.stringify({ keys, members }))
+    response.end(JSON.stringify({ keys, members, ...more }))
   })
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => void server.close())
@@ -51,6 +51,26 @@ describe('Before it changes a gossip key, the command', () => {
     ['removing a key that the agent lacks', ['remove', OLD], [newId], [oldId]],
   ])('does not warn of %s', async (_, words, own, b) => {
     expect(await keys(words, { own, others: { b } })).toMatchObject({ exitCode: 0, stderr: '' })
+  })
+
+  test('warns of the id of a given key that the saved keys override, which the agent accepts', async () => {
+    const { stderr } = await keys(['use', newId], { more: { unused: newId } })
+    expect(stderr).toContain('off from b, which lacks the key')
+  })
+
+  test.each([
+    ['remove', ['c'], /^Warning: c is down/],
+    ['remove', ['c', 'd'], /^Warning: c, d are down/],
+    ['use', ['c'], /^$/],
+  ])('`keys %s` with %j down prints %s, and asks nothing', async (verb, down, text) => {
+    const io = fakeProcessIo({ stdin: 'n\n', terminal: { columns: 100, rows: 30 } })
+    io.stdin.isTTY = true
+    io.stderr.isTTY = true
+    const given = { own: [newId, oldId], others: { b: [newId, oldId] }, more: { down }, io }
+    expect(await keys([verb, oldId], given)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(text),
+    })
   })
 
   test.each([

@@ -1,4 +1,5 @@
 import { channels, type Member } from '@hearsay/memberlist'
+import { StoreUse } from 'hearsay/internal'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Diagnosis } from '../../src/daemon/diagnosis/diagnosis.ts'
@@ -65,6 +66,17 @@ test('The keys of the members are those that they report, and a suspect is not w
   members[3].state = 'suspect'
   expect(await diagnosis.keysOfMembers()).toEqual([{ name: 'new', ids }])
   expect(asked).not.toContain('suspect hearsay:sees')
+})
+
+test('The members that are down have failed, or have left and are neither back nor part of an application', () => {
+  const { diagnosis, list } = diagnosisOf([])
+  const application = { speaks: { links: { ...links, storeUse: StoreUse.harmless + 1 } } }
+  list.tell({ type: 'leave', member: agentAt('stopped') })
+  list.tell({ type: 'leave', member: agentAt('replaced', application) })
+  list.tell({ type: 'leave', member: agentAt('back') })
+  list.tell({ type: 'join', member: agentAt('back') })
+  list.tell({ type: 'fail', member: agentAt('crashed', { state: 'failed' }), from: 'a' })
+  expect(diagnosis.downMembers()).toEqual(['crashed', 'stopped'])
 })
 
 test("The check before a key change remembers each member's HTTP address, which the advice after a slip needs", async () => {

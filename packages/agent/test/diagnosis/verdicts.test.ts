@@ -415,6 +415,49 @@ describe('When a process sends packets with a different gossip key, the diagnosi
     ])
   })
 
+  test.each(['key', 'label'])(
+    'reports no firewall or flapping that another %s explains',
+    (kind) => {
+      const flapping = [{ name: 'c', times: 5, sinceMs: minute }]
+      const says = { a: { strangers: [{ ...mismatch, kind }], flapping } }
+      const failed = { a: { c: minute }, b: { c: minute }, c: { b: minute } }
+      expect(short({ failed, says })).toEqual([['wrong-key', 'c']])
+    },
+  )
+
+  test('reports no flapping of a member that lacks our key', () => {
+    const says = { a: { flapping: [{ name: 'c', times: 5, sinceMs: minute }] } }
+    const given = { failed: { a: { c: minute } }, silent: ['c'], reach: { c: 'lacks-key' }, says }
+    expect(short(given)).toEqual([['wrong-key', 'c']])
+  })
+
+  test('still reports a firewall between two other members', () => {
+    const given = {
+      failed: { a: { b: minute }, b: {}, c: {} },
+      says: { a: { strangers: [mismatch] } },
+    }
+    expect(short(given)).toEqual([
+      ['one-way', 'a', 'b'],
+      ['wrong-key', 'c'],
+    ])
+  })
+
+  test.each([
+    ['is alone and cannot read a sender', { a: {} }, [mismatch], 0, true],
+    ['is alone and was refused by a member', { a: {} }, [], 1, true],
+    ['has one peer and was refused by two members', { a: {}, b: {} }, [], 2, true],
+    ['has one peer and was refused by one member', { a: {}, b: {} }, [mismatch], 1, false],
+    ['is alone and meets another label', { a: {} }, [{ ...mismatch, kind: 'label' }], 0, false],
+    ['is alone and has met nobody', { a: {} }, [], 0, false],
+  ])(
+    'decides whether to suggest the unused given key if this agent %s',
+    (_, failed, strangers, keyRefusals, isSuggested) => {
+      const snapshot = snapshotOf({ failed, says: { a: { strangers, keyIds: ['old'] } } })
+      const [first] = verdictsOf({ ...snapshot, unusedKeyId: 'new', keyRefusals })
+      expect(first?.steps[0].command === 'hearsay keys use new').toBe(isSuggested)
+    },
+  )
+
   test('tells a lone agent with another label to restart itself', () => {
     const says = { a: { strangers: [{ ...mismatch, kind: 'label' }] } }
     const [{ steps }] = verdicts({ failed: { a: {} }, says })

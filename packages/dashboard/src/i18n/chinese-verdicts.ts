@@ -202,6 +202,11 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.':
     '对已有密钥的 Agent，用 `hearsay keys add`、`keys use` 和 `keys remove` 换成正确的密钥。重启不会改变它保存的密钥。',
   'Restart any other process with the right HEARSAY_KEY.': '其他进程请用正确的 HEARSAY_KEY 重启。',
+  'If this agent was down during a key rotation, switch to the given key.':
+    '如果当前节点在轮换密钥期间停机，请改用启动时指定的密钥。',
+  'Once it has rejoined, remove the old key.': '重新加入集群后，移除旧密钥。',
+  'If it stays alone, compare its key ids with those of another member.':
+    '如果仍然孤立，请对比它和其他成员的密钥编号。',
   'If that member has this key, let it encrypt with it.':
     '如果那个成员有这个密钥，让它改用此密钥加密。',
   'Give that key to each member that lacks it: with `hearsay keys add` for an agent, and in HEARSAY_KEY for any other process.':

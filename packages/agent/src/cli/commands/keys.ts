@@ -51,9 +51,10 @@ function changing(
     run: async ({ client, operands, output, io }) => {
       const { method, primary } = how
       const key = await readOperand(operands[0], io)
-      const warning = verb === 'add' ? undefined : await cutOffWarning(client, verb, key)
-      if (warning !== undefined) {
-        output.narrate(warning)
+      const { cutOff, down } = verb === 'add' ? {} : await warningsOf(client, verb, key)
+      if (down !== undefined) output.narrate(down)
+      if (cutOff !== undefined) {
+        output.narrate(cutOff)
         await confirm(io, output, operands[0] === '-')
       }
       const json = primary === undefined ? { key } : { key, primary }
@@ -80,15 +81,17 @@ export const keysRemove = changing('remove', { method: 'DELETE' }, [
 /** The time that the agent may need to collect the other members' reports. */
 const reportsMs = 1_000
 
-/** Names the members that the change would cut off from this agent, if there are any. */
-async function cutOffWarning(
-  client: ApiClient,
-  change: KeyChange,
-  key: string,
-): Promise<string | undefined> {
+interface Warnings {
+  /** Names the running members that the change would cut off from this agent. */
+  readonly cutOff?: string | undefined
+  /** Names the members that are down, and may come back with only the removed key. */
+  readonly down?: string | undefined
+}
+
+async function warningsOf(client: ApiClient, change: KeyChange, key: string): Promise<Warnings> {
   const isId = /^[0-9a-f]{16}$/.test(key)
   const id = isId ? key : idOf(key)
-  if (id === undefined) return undefined
+  if (id === undefined) return {}
   const answer = await client
     .call({ path: '/v1/keys?members', takesMs: reportsMs }, keysSchema.loose())
     .catch((error: unknown) => {
@@ -97,10 +100,21 @@ async function cutOffWarning(
       throw error
     })
   // Using the primary key again changes nothing, and the agent refuses to remove it.
-  if (answer === undefined || answer.keys[0]?.id === id) return undefined
-  // The agent refuses a key that it does not have, unless `use` is given the key itself.
-  const isAdded = change === 'use' && !isId
-  if (!isAdded && !answer.keys.some((each) => each.id === id)) return undefined
+  if (answer === undefined || answer.keys[0]?.id === id) return {}
+  // The agent refuses a key that it does not have, unless `use` is given the key itself, or the id
+  // of the key that the agent was started with.
+  const isAdded = change === 'use' && (!isId || answer.unused === id)
+  if (!isAdded && !answer.keys.some((each) => each.id === id)) return {}
+  const down = change === 'remove' ? downWarning(answer) : undefined
+  return { cutOff: cutOffWarning(answer, change, id), down }
+}
+
+function downWarning({ down = [], keys }: KeysJson): string | undefined {
+  if (down.length === 0) return undefined
+  return `Warning: ${down.join(', ')} ${down.length === 1 ? 'is' : 'are'} down. An agent that has missed the rotation comes back with its saved keys, and cannot rejoin until you run \`hearsay keys use\` on it with the key ${keys[0].id}.`
+}
+
+function cutOffWarning(answer: KeysJson, change: KeyChange, id: string): string | undefined {
   const names = (answer.members ?? [])
     .filter(({ ids }) => (change === 'use' ? !ids.includes(id) : ids[0] === id))
     .map(({ name }) => name)

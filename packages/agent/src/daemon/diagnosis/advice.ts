@@ -201,6 +201,17 @@ export const steps = {
     ),
     step('Restart any other process with the right HEARSAY_KEY.'),
   ],
+  unusedKey: (givenId: string, savedId: string): Step[] => [
+    step(
+      'If this agent was down during a key rotation, switch to the given key.',
+      `hearsay keys use ${givenId}`,
+    ),
+    step('Once it has rejoined, remove the old key.', `hearsay keys remove ${savedId}`),
+    step(
+      'If it stays alone, compare its key ids with those of another member.',
+      'hearsay keys list',
+    ),
+  ],
   missingKey: (theirId: string | undefined, place: Place): Step[] => [
     step(
       'Give that key to each member that lacks it: with `hearsay keys add` for an agent, and in HEARSAY_KEY for any other process.',

@@ -1,5 +1,6 @@
 import { isVisitor } from 'hearsay/internal'
 import { z } from 'zod'
+import { isApplicationProcess } from '../disk/data-directory.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import type { Report } from './report.ts'
 
@@ -38,7 +39,10 @@ const reportedChangeSchema = z.object({
 export const reportedChangesSchema = reportedChangeSchema.array().max(maxChanges)
 
 /** One change of a member's state. `at` is in milliseconds since the epoch. */
-type Change = Omit<z.infer<typeof reportedChangeSchema>, 'ageMs'> & { readonly at: number }
+type Change = Omit<z.infer<typeof reportedChangeSchema>, 'ageMs'> & {
+  readonly at: number
+  readonly isApplication: boolean
+}
 
 const byEvent = {
   join: 'alive',
@@ -58,7 +62,8 @@ export class MemberChangeLog {
       if (event.member.local || isVisitor(event.member.name)) return
       const state = byEvent[event.type as keyof typeof byEvent]
       const by = 'from' in event && typeof event.from === 'string' ? { by: event.from } : {}
-      this.log.push({ at: Date.now(), member: event.member.name, state, ...by })
+      const isApplication = isApplicationProcess(event.member)
+      this.log.push({ at: Date.now(), member: event.member.name, state, isApplication, ...by })
       if (this.log.length > maxChanges) this.log.shift()
     })
   }
@@ -72,7 +77,21 @@ export class MemberChangeLog {
 
   report(): z.infer<typeof reportedChangesSchema> {
     const now = Date.now()
-    return this.kept.map(({ at, ...change }) => ({ ageMs: Math.max(0, now - at), ...change }))
+    return this.kept.map(({ at, isApplication: _, ...change }) => ({
+      ageMs: Math.max(0, now - at),
+      ...change,
+    }))
+  }
+
+  /**
+   * Returns the members that have left and not come back. An application's processes are left out,
+   * because every deploy replaces them.
+   */
+  stopped(): string[] {
+    const latest = new Map(this.kept.map((change) => [change.member, change]))
+    return [...latest.values()].flatMap(({ member, state, isApplication }) =>
+      state === 'left' && !isApplication ? member : [],
+    )
   }
 
   /** Returns the members that were repeatedly suspected or declared failed, and are alive again. */

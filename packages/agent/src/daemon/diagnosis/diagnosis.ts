@@ -59,6 +59,7 @@ const unknownMember: Omit<MemberJson, 'name' | 'host' | 'port'> = {
 
 export interface DiagnosisParts extends ReporterParts {
   readonly peers: Peers
+  readonly unusedKeyId?: () => string | undefined
   readonly overviews?: Inspector['overviews'] | undefined
   /**
    * Whether this is a temporary agent that runs for one command only. Such an agent has missed
@@ -195,6 +196,18 @@ export class Diagnosis implements Disposable {
     return (await Promise.all(answers)).flat()
   }
 
+  /**
+   * Returns the members that a key rotation would miss: those that have failed, have not come back
+   * since this agent restarted, or have stopped within the last hour.
+   */
+  downMembers(): string[] {
+    const { failures, problems } = this.parts
+    const failed = failures.failed.map(({ name }) => name)
+    const absent = problems?.absentMembers.problems().flatMap(({ member }) => member ?? []) ?? []
+    const all = new Set([...failed, ...absent, ...this.reporter.changes.stopped()])
+    return [...all].filter((name) => !isVisitor(name)).sort()
+  }
+
   /** Finds out whether probes fail because of their targets or because of our own network. */
   private async checkIsolation(): Promise<void> {
     const isAnswered = await this.isAnyPeerAnswering()
@@ -283,6 +296,8 @@ export class Diagnosis implements Disposable {
       ),
       reports: new Map(all.map(([name, { report }]) => [name, report])),
       reach,
+      unusedKeyId: this.parts.unusedKeyId?.(),
+      keyRefusals: this.parts.problems?.joinFailure.keyRefusals,
       work,
       clocks: new Map(all.flatMap(([name, { clock }]) => (isVisitor(name) ? [] : [[name, clock]]))),
     }

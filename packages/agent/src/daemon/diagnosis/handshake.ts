@@ -24,11 +24,9 @@ export async function handshake(
     return (await internal.reconnect(target, stepMs)) ? 'answers' : 'open'
   } catch (error) {
     if (!(error instanceof MemberlistError)) return 'open'
-    const { answer, reason } = error.data
-    if (reason === 'CERT_HAS_EXPIRED') return 'expired'
-    // These are the words of Go's memberlist too. We could read them, so we have the member's key.
-    if (/no installed keys could decrypt/i.test(String(answer))) return 'lacks-key'
-    if (otherKeyReasons.includes(reason)) return 'other-key'
+    if (error.data['reason'] === 'CERT_HAS_EXPIRED') return 'expired'
+    const keyFault = keyFaultOf(error)
+    if (keyFault !== undefined) return keyFault
     // A member with another label closes the connection without a word.
     const address = addressText(target.host, target.port)
     const outcome = { address, resolved: target, name: target.name, local: false, error }
@@ -36,4 +34,11 @@ export async function handshake(
     const mismatch = await within(systemClock, stepMs, internal.findMismatch(outcome))
     return mismatch ? `other-${mismatch.kind}` : 'open'
   }
+}
+
+/** Returns how the gossip keys differ, if that is why a join has failed with this error. */
+export function keyFaultOf({ data }: MemberlistError): 'lacks-key' | 'other-key' | undefined {
+  // These are the words of Go's memberlist too. We could read them, so we have the member's key.
+  if (/no installed keys could decrypt/i.test(String(data['answer']))) return 'lacks-key'
+  return otherKeyReasons.includes(data['reason']) ? 'other-key' : undefined
 }

@@ -1,9 +1,10 @@
 import { networkInterfaces } from 'node:os'
 import type { JoinOutcome } from '@hearsay/memberlist'
 import { localFailure } from '@hearsay/memberlist/internal'
-import { isLoopback } from '../../configuration/address.ts'
+import { addressText, isLoopback } from '../../configuration/address.ts'
 import { onRealPeer } from '../lifecycle/real-peers.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { keyFaultOf } from './handshake.ts'
 import type { Problem } from './report.ts'
 
 type List = Pick<AgentMemberlist, 'local' | 'members' | 'on'>
@@ -16,6 +17,8 @@ export class JoinFailure {
   private readonly list: List
   private readonly savedAddresses: readonly string[]
   private failed: readonly JoinOutcome[] = []
+  /** The addresses at which the latest join failed because of the gossip key. */
+  private refusing = new Set<string>()
   private since: number | undefined
   private hasHadPeer = false
 
@@ -37,6 +40,17 @@ export class JoinFailure {
       ({ address, error }) => error !== undefined && !this.savedAddresses.includes(address),
     )
     this.since = this.failed.length === 0 ? undefined : (this.since ?? Date.now())
+    this.refusing = new Set(
+      outcomes.flatMap(({ error, resolved }) =>
+        error && resolved && keyFaultOf(error) ? addressText(resolved.host, resolved.port) : [],
+      ),
+    )
+  }
+
+  /** How many members have refused our gossip key in the latest join, and have not joined since. */
+  get keyRefusals(): number {
+    for (const { host, port } of this.list.members) this.refusing.delete(addressText(host, port))
+    return this.refusing.size
   }
 
   problems(): Problem[] {

@@ -9,15 +9,16 @@ type Mismatch = Report['strangers'][number] & { readonly observer: string }
 
 /** Returns the verdicts (diagnosed faults) about gossip keys and labels that do not match. */
 export function mismatchVerdicts(snapshot: Snapshot): VerdictJson[] {
-  return [...unreadableSenders(snapshot), ...withoutOurKey(snapshot)]
+  return [...unusedKey(snapshot), ...unreadableSenders(snapshot), ...withoutOurKey(snapshot)]
 }
 
 /**
- * Returns the members that use a different gossip key or label. They cannot answer our probes, but
- * must not be reported as hung.
+ * Returns the members that use a different gossip key or label, or lack our key. They cannot answer
+ * our probes, but must not be reported as hung or as blocked by a firewall.
  */
 export function unreadableMembers(snapshot: Snapshot): ReadonlySet<string> {
-  return new Set(mismatchesOf(snapshot).flatMap((mismatch) => membersAt(snapshot, mismatch)))
+  const senders = mismatchesOf(snapshot).flatMap((mismatch) => membersAt(snapshot, mismatch))
+  return new Set([...senders, ...probedAs(snapshot, 'lacks-key')])
 }
 
 /** The mismatches that the members report, and those that this agent's port probes have found. */
@@ -63,7 +64,8 @@ function membersAt({ members }: Snapshot, { host, ports }: Mismatch): string[] {
 function unreadableSenders(snapshot: Snapshot): VerdictJson[] {
   const all = mismatchesOf(snapshot)
   const own = all.filter(({ observer }) => observer === snapshot.self)
-  if (snapshot.members.size === 1 && own.length > 0) return [mismatchHere(snapshot, own)]
+  if (snapshot.members.size === 1 && own.length > 0)
+    return unusedKey(snapshot).length > 0 ? [] : [mismatchHere(snapshot, own)]
   const found = new Map<string, Mismatch[]>()
   for (const mismatch of all) {
     const key = `${mismatch.kind} ${mismatch.host}`
@@ -109,6 +111,27 @@ function mismatchHere(snapshot: Snapshot, own: readonly Mismatch[]): VerdictJson
       kind === 'label' ? steps.ownLabel(infoOf(snapshot, self)) : steps.key(undefined, { host }),
   }
   return verdict(snapshot, about, { sinceMs: Math.max(...own.map(({ sinceMs }) => sinceMs)) })
+}
+
+/**
+ * Returns a verdict if this agent has probably missed a rotation: its saved keys override the key
+ * that it was given, and the cluster does not accept them. The given key may just as well be the
+ * outdated one. So there is no verdict if the agent's own side is the larger one.
+ */
+function unusedKey(snapshot: Snapshot): VerdictJson[] {
+  const { members, reports, self, unusedKeyId, keyRefusals = 0 } = snapshot
+  const { keyIds: [savedId] = [], strangers = [] } = reports.get(self) ?? {}
+  const hosts = strangers.filter(({ kind }) => kind === 'key').length
+  if (unusedKeyId === undefined || Math.max(keyRefusals, hosts) < members.size) return []
+  const about = {
+    code: 'wrong-key' as const,
+    subject: 'key',
+    text: `${self} does not use the gossip key that it was given.`,
+    why: `It encrypts with the saved key ${savedId}, which other members do not share. Saved keys override the key ${unusedKeyId} in --key or HEARSAY_KEY.`,
+    members: [self],
+    steps: steps.unusedKey(unusedKeyId, savedId),
+  }
+  return [verdict(snapshot, about, { of: 1 })]
 }
 
 /**

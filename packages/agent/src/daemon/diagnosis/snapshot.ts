@@ -53,6 +53,10 @@ export interface Snapshot {
    * asked for a report and none answered, their ports are probed too.
    */
   readonly reach: ReadonlyMap<string, Reachability>
+  /** The id of a gossip key that this agent was given, but that its saved keys override. */
+  readonly unusedKeyId?: string | undefined
+  /** The number of members that this agent could not join because of its gossip key. */
+  readonly keyRefusals?: number | undefined
   /** The locks, singletons, objects and jobs of the application that may be in trouble. */
   readonly work?: Overview | undefined
   /**

@@ -45,8 +45,9 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const apart = isAlone ? unreachable.slice(1) : unreachable
   const overloaded = overloadedMembers(snapshot)
   // Overload makes acks late, so it explains disagreements and flapping that involve an overloaded
-  // member.
-  const isExplained = ({ members }: VerdictJson) => members.some((name) => overloaded.has(name))
+  // member. So does a different gossip key or label, with which the acks cannot be read.
+  const isExplained = ({ members }: VerdictJson) =>
+    members.some((name) => overloaded.has(name) || unreadable.has(name))
   // If this agent is overloaded, its other verdicts are unreliable, so the overload is shown first.
   const isFirst = overloaded.has(snapshot.self)
   // If our own certificate has expired, all members refuse our connections. Their ports are then

@@ -23,9 +23,10 @@ export function openKeys(
   const path = keyringFile ?? dataPath
   const saved = readSavedKeys(keyringFile, dataPath)
   const ignored = key.map(keyId).filter((id) => saved?.every((each) => keyId(each) !== id))
-  if (ignored.length > 0) {
+  const unused = saved && overriddenKey(key, saved)
+  if (unused !== undefined && ignored.length > 0) {
     log.warn(
-      `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. That is expected after a rotation. To change the keys, use \`hearsay keys\`, or start without that file.`,
+      `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. If this agent was down during a rotation, run \`hearsay keys use ${keyId(unused)}\`. If the saved keys are the newer ones, update --key or HEARSAY_KEY.`,
     )
   } else if (saved !== undefined && key.length > 0) {
     log.info(`Using the gossip keys in ${path}. --key applies only if that file does not exist.`)
@@ -47,7 +48,21 @@ export function openKeys(
       )
     }
   }
-  return new Keys(new Keyring(initial), save)
+  return new Keys(new Keyring(initial), save, unused)
+}
+
+/**
+ * Returns the first given key that the saved keys keep from doing its job. The first key's job is to
+ * encrypt, and that of the others is to decrypt.
+ */
+function overriddenKey(
+  given: readonly Uint8Array[],
+  saved: readonly Uint8Array[],
+): Uint8Array | undefined {
+  const ids = saved.map(keyId)
+  return given.find((key, index) =>
+    index === 0 ? ids[0] !== keyId(key) : !ids.includes(keyId(key)),
+  )
 }
 
 /**
@@ -90,10 +105,23 @@ export function readSavedKeys(
 export class Keys {
   readonly keyring: Keyring | undefined
   readonly save: (keys: readonly Uint8Array[]) => void
+  /** A given key that the saved keys override. `add` accepts its id until the key has encrypted. */
+  private unused: Uint8Array | undefined
 
-  constructor(keyring: Keyring | undefined, save: (keys: readonly Uint8Array[]) => void) {
+  constructor(
+    keyring: Keyring | undefined,
+    save: (keys: readonly Uint8Array[]) => void,
+    unused?: Uint8Array,
+  ) {
     this.keyring = keyring
     this.save = save
+    this.unused = unused
+  }
+
+  get unusedId(): string | undefined {
+    const id = this.unused && keyId(this.unused)
+    // A Serf cluster changes the keyring without calling `add`.
+    return id === this.list(false).keys.at(0)?.id ? undefined : id
   }
 
   list(reveal: boolean): KeysJson {
@@ -110,8 +138,10 @@ export class Keys {
 
   add(text: string, primary: boolean): void {
     const keyring = this.required()
-    const key = this.find(keyring, text) ?? read(text)
+    const given = text === this.unusedId ? this.unused : undefined
+    const key = given ?? this.find(keyring, text) ?? read(text)
     keyring.add(key)
+    if (primary && keyId(key) === this.unusedId) this.unused = undefined
     if (primary) keyring.use(key)
     this.saveOrThrow(keyring.keys)
   }

@@ -23,7 +23,7 @@ export interface AgentServices extends Membership, Storage, Messaging, Monitorin
 
 interface Membership {
   readonly list: AgentMemberlist
-  readonly keys: Pick<Keys, 'add' | 'list' | 'remove'>
+  readonly keys: Pick<Keys, 'add' | 'list' | 'remove' | 'unusedId'>
   readonly failures: Pick<FailureTracker, 'find' | 'members' | 'replicas'>
   readonly isLeaving: boolean
   /** Aborts when the agent begins to leave. */
@@ -52,7 +52,7 @@ interface Messaging {
 
 interface Monitoring {
   readonly readiness: Pick<Readiness, 'firstCopy' | 'reasons'>
-  readonly diagnosis: Pick<Diagnosis, 'changes' | 'keysOfMembers' | 'view'>
+  readonly diagnosis: Pick<Diagnosis, 'changes' | 'downMembers' | 'keysOfMembers' | 'view'>
   readonly events: EventLog
   readonly history: Pick<MetricHistory, 'json'>
   readonly metrics: Pick<Metrics, 'contentType' | 'text'>

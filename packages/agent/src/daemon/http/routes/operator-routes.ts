@@ -43,8 +43,10 @@ export function operatorRoutes(
           throw new HttpProblem('ERR_KEY', detail, { status: 403, hint })
         }
         if (query.reveal) logReveal(`The gossip keys were revealed to ${client.address}.`)
-        const members = query.members ? await agent.diagnosis.keysOfMembers() : undefined
-        return { ...agent.keys.list(query.reveal), members }
+        if (!query.members) return agent.keys.list(query.reveal)
+        const members = await agent.diagnosis.keysOfMembers()
+        const down = agent.diagnosis.downMembers()
+        return { ...agent.keys.list(query.reveal), members, down, unused: agent.keys.unusedId }
       },
     }),
     route({
