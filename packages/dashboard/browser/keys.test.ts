@@ -90,6 +90,18 @@ describe('the Keys view', () => {
   })
 
   it.each([
+    ['en', 'New key'],
+    ['zh', '新建键'],
+  ])('aligns the two fields that stand side by side for a new key (%s)', async (locale, name) => {
+    const page = await pages.open(`${here.url}/#/keys`, { locale })
+    await page.getByRole('button', { name }).click()
+    const tops = await page
+      .locator('dialog .fields input')
+      .evaluateAll((inputs) => inputs.map((input) => input.getBoundingClientRect().top))
+    expect(tops).toEqual([tops[0], tops[0]])
+  })
+
+  it.each([
     [
       'en',
       'New key',

@@ -38,6 +38,23 @@ describe('If a step of a key rotation comes too early, the page', () => {
       .toMatch(/^a 缺少当前节点用于加密的 gossip 密钥.*hearsay keys use [\da-f]{16}/s)
   })
 
+  it('names a member that is down before the old key is removed', async () => {
+    const [a, b] = await pair([NEW, OLD], [NEW, OLD])
+    await b.stop()
+    await expect.poll(async () => (await a.call('keys?members')).text()).toContain('"down":["b"]')
+    const page = await pages.open(`${a.url}/#/actions`)
+    await page.getByRole('button', { name: /^Remove this key/ }).click()
+    await expect.poll(() => page.getByRole('dialog').innerText()).toContain('are down: b.')
+  })
+
+  it.each(['en', 'zh'])('shows the commands in its advice as code (%s)', async (locale) => {
+    const a = cluster.add(await Agent.start('a', '--key', OLD))
+    cluster.add(await Agent.start('b', '--join', a.gossip, '--key', NEW))
+    const page = await pages.open(`${a.url}/#/now`, { locale })
+    await expect.poll(() => page.locator('.side code').allInnerTexts()).toContain('keys remove')
+    expect(await page.locator('.verdict').innerText()).not.toContain('`')
+  })
+
   it('asks again if a member loses the key while the dialog is open', async () => {
     const [a, b] = await pair([OLD, NEW], [OLD, NEW])
     const page = await pages.open(`${a.url}/#/actions`)

@@ -96,6 +96,10 @@ export const actionsTexts = {
     'This cuts the agent off from the members that still encrypt with this key: {names}. In a rotation, first use the new key on all members.',
     '这些成员仍在用此密钥加密，移除后会与当前节点断开：{names}。轮换密钥时，请先在所有成员上启用新密钥。',
   ],
+  keyRemoveDown: [
+    'These members are down: {names}. An agent that has missed the rotation cannot rejoin until you switch it to the new key.',
+    '这些成员目前不在线：{names}。错过轮换的 Agent 要改用新密钥后，才能重新加入。',
+  ],
   keyCutOffConfirm: ['Cut them off anyway.', '仍要继续，断开这些成员。'],
   keyRemoved: ['Key {id} was removed.', '密钥 {id} 已移除。'],
 } as const satisfies Texts

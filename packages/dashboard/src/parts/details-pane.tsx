@@ -4,7 +4,7 @@ import { t } from '../i18n/index.ts'
 import { Sign } from './icons.tsx'
 
 interface DetailsPaneProps {
-  readonly title: string
+  readonly title: ComponentChildren
   readonly onClose: () => void
   readonly children: ComponentChildren
 }

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { type ApiProblem, Mistake, problemOfError } from '../api/problem.ts'
 import { problemWords } from '../i18n/problem-words.ts'
 import { Sign, type SignName } from './icons.tsx'
+import { withCode } from './with-code.tsx'
 
 /** Explains why there is nothing to show. */
 export function Empty({ title, children }: { title: string; children?: ComponentChildren }) {
@@ -67,8 +68,8 @@ export function FailedCall({ problem }: { readonly problem: ApiProblem }) {
   const { text, hint } = problemWords(problem)
   return (
     <>
-      <p>{text}</p>
-      {hint !== undefined && <p class="hint">{hint}</p>}
+      <p>{withCode(text)}</p>
+      {hint !== undefined && <p class="hint">{withCode(hint)}</p>}
       <p class="code">
         {problem.code}
         {problem.status > 0 && ` · HTTP ${problem.status}`}

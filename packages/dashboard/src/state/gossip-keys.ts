@@ -18,12 +18,19 @@ export async function readGossipKeys(): Promise<void> {
 
 export type KeyChange = 'use' | 'remove'
 
-/** Returns the members that the change would cut off, as far as they report their keys. */
-export async function cutOffBy(change: KeyChange, id: string): Promise<string[]> {
-  const { members = [] } = await client.json<KeysAnswer>('v1/keys?members')
-  return members
+export interface Affected {
+  /** The members that the change would cut off, as far as they report their keys. */
+  readonly cutOff: readonly string[]
+  /** The members that are down, and may come back with only the removed key. */
+  readonly down: readonly string[]
+}
+
+export async function affectedBy(change: KeyChange, id: string): Promise<Affected> {
+  const { members = [], down = [] } = await client.json<KeysAnswer>('v1/keys?members')
+  const cutOff = members
     .filter(({ ids }) => (change === 'use' ? !ids.includes(id) : ids[0] === id))
     .map(({ name }) => name)
+  return { cutOff, down: change === 'remove' ? down : [] }
 }
 
 /** Adds a gossip key if it is new. With `primary`, the key also becomes the one that encrypts. */

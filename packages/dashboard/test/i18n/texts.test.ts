@@ -39,6 +39,13 @@ describe("the dashboard's texts", () => {
     expect(chinese).not.toContain('所有成员')
   })
 
+  it('say in the Chinese legend that members cannot reach this one, and not that they are unreachable', () => {
+    expect([nowTexts.keyLost[1], nowTexts.keyOne[1]]).toEqual([
+      '多数成员连不上它',
+      '只有一个成员连不上它',
+    ])
+  })
+
   it('have no duplicate keys', () => {
     const keys = texts.map(([key]) => key)
     expect(keys.filter((key, index) => keys.indexOf(key) !== index)).toEqual([])

@@ -5,7 +5,8 @@ import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
 import { Banner } from '../../parts/notice.tsx'
 import {
-  cutOffBy,
+  type Affected,
+  affectedBy,
   type KeyChange,
   newGossipKey,
   putGossipKey,
@@ -82,18 +83,18 @@ export function KeyChangeDialog({
   readonly id: string
 }) {
   const { cutsOff, done, intro, sure, title } = texts[change]
-  const cutOff = useSignal<readonly string[]>([])
-  const check = async () => (cutOff.value = await cutOffBy(change, id))
+  const affected = useSignal<Affected>({ cutOff: [], down: [] })
+  const check = async () => (affected.value = await affectedBy(change, id))
   // `run` checks again, and shows the error if that fails too.
   useEffect(() => void check().catch(() => undefined), [change, id])
-  const names = cutOff.value
+  const { cutOff: names, down } = affected.value
   return (
     <ActionDialog
       title={t(title)}
       intro={t(intro, { id })}
       isDangerous={change === 'remove' || names.length > 0}
       run={async () => {
-        if ((await check()).some((name) => !names.includes(name))) return undefined
+        if ((await check()).cutOff.some((name) => !names.includes(name))) return undefined
         await (change === 'use' ? putGossipKey(id, true) : removeGossipKey(id))
         return t(done, { id })
       }}
@@ -101,6 +102,11 @@ export function KeyChangeDialog({
       {names.length > 0 && (
         <Banner kind="warning" sign="warning">
           <p role="alert">{t(cutsOff, { names: namesText(names, maxNames) })}</p>
+        </Banner>
+      )}
+      {down.length > 0 && (
+        <Banner kind="warning" sign="warning">
+          <p role="status">{t('keyRemoveDown', { names: namesText(down, maxNames) })}</p>
         </Banner>
       )}
       {/* The key clears the tick whenever the names change. */}

@@ -1,5 +1,4 @@
 import type { Signal } from '@preact/signals'
-import { eventSentence } from '../../i18n/event-sentence.ts'
 import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import type { ListedEvent } from '../../logic/event-filter.ts'
@@ -7,6 +6,7 @@ import { MemberName } from '../../parts/member-name.tsx'
 import type { TableColumn } from '../../parts/table-head.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
 import { shownEvents } from '../../state/events.ts'
+import { eventDescription } from './event-description.ts'
 import { sourceOf } from './event-facts.tsx'
 
 export function EventTable({ opened }: { readonly opened: Signal<ListedEvent | undefined> }) {
@@ -19,7 +19,7 @@ export function EventTable({ opened }: { readonly opened: Signal<ListedEvent | u
     {
       id: 'said',
       header: t('whatHappened'),
-      cell: ({ event }) => <span class={`said-${event.event}`}>{eventSentence(event)}</span>,
+      cell: ({ event }) => <span class={`said-${event.event}`}>{eventDescription(event)}</span>,
     },
     {
       id: 'by',

@@ -1,5 +1,4 @@
 import { useSignal } from '@preact/signals'
-import { eventSentence } from '../../i18n/event-sentence.ts'
 import { eventText, t } from '../../i18n/index.ts'
 import { type ListedEvent, ndjson } from '../../logic/event-filter.ts'
 import { DetailsPane } from '../../parts/details-pane.tsx'
@@ -19,6 +18,7 @@ import {
   shownEvents,
   waiting,
 } from '../../state/events.ts'
+import { eventDescription } from './event-description.ts'
 import { EventFacts } from './event-facts.tsx'
 import { EventTable } from './event-table.tsx'
 
@@ -60,7 +60,7 @@ export function EventsView() {
       </section>
       {opened.value !== undefined && (
         <DetailsPane
-          title={eventSentence(opened.value.event)}
+          title={eventDescription(opened.value.event)}
           onClose={() => {
             opened.value = undefined
           }}

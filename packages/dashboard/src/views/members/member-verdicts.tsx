@@ -1,5 +1,6 @@
 import { t } from '../../i18n/index.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
+import { withCode } from '../../parts/with-code.tsx'
 import { matrix, notices } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
 import { Steps } from '../now/steps.tsx'
@@ -18,7 +19,7 @@ export function MemberVerdicts({ name }: { readonly name: string }) {
               <b class={notices.value.includes(verdict) ? 'state-suspect' : 'state-failed'}>
                 {text}
               </b>{' '}
-              {why}
+              {withCode(why)}
             </p>
             {/* Hide the advice if several members are affected: it may name another one. */}
             {verdict.members.length === 1 && steps.length > 0 && (

@@ -5,6 +5,7 @@ import { momentText } from '../../i18n/moment-text.ts'
 import { spanText } from '../../i18n/span.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
 import { Countdown } from '../../parts/countdown.tsx'
+import { withCode } from '../../parts/with-code.tsx'
 import { clockAhead, nowSeconds } from '../../state/clock.ts'
 import { matrix, notices, startedAt } from '../../state/matrix.ts'
 import { allMembers, doubted, localMember } from '../../state/members.ts'
@@ -68,7 +69,7 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
           <Since since={since} /> {agreed}
         </p>
       )}
-      <p class="because">{why}</p>
+      <p class="because">{withCode(why)}</p>
       {more.slice(0, maxMore).map((each) => (
         <p
           class={notices.value.includes(each) ? 'also minor' : 'also'}

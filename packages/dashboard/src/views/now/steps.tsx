@@ -3,6 +3,7 @@ import type { Verdict } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { formatMs } from '../../logic/format.ts'
 import { Fact } from '../../parts/fact.tsx'
+import { withCode } from '../../parts/with-code.tsx'
 import { matrix } from '../../state/matrix.ts'
 import { health, store } from '../../state/stats.ts'
 import { failuresOfHour } from './hour.ts'
@@ -21,7 +22,7 @@ export function Steps({ title, steps }: StepsProps) {
         {steps.map(({ command, text }) => (
           <li key={text}>
             <div>
-              {text}
+              {withCode(text)}
               {command !== undefined && <Command text={command} />}
             </div>
           </li>
@@ -43,7 +44,7 @@ function Command({ text }: { readonly text: string }) {
     }
   }
   return (
-    <code>
+    <code class="command">
       <span title={text}>{text}</span>
       <button type="button" aria-label={`${t('copy')}: ${text}`} onClick={() => void copy()}>
         {t(isCopied.value ? 'copied' : 'copy')}
