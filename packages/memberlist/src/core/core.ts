@@ -131,10 +131,6 @@ export class Core {
   namePing: { readonly sequence: number; cameBack(): void } | undefined
   /** Whether a member has shown that it accepts us, by gossiping about us or pinging our name. */
   isAccepted = false
-  /** Whether the other members lack our current state, so that `OwnNews` owes them a round. */
-  peersLackOurState = false
-  /** The time by which gossip, at its full rate, would have sent as many packets as our rounds. */
-  roundsPaidUntil = Number.NEGATIVE_INFINITY
   /** The time of the current call to the engine, in monotonic ms. */
   now = 0
   leaving = false

@@ -9,7 +9,7 @@ const AWAY = '10.0.1.1'
 
 /** A member that has heard this about its peer "away", and has no gossip left. */
 function having(accusation: Uint8Array | undefined, options: NodeOptions = {}) {
-  const { me, world } = solo({ ...options, settings: { reconnectIntervalMs: 600_000 } })
+  const { me, world } = solo(options)
   me.hear([alive('away', { host: AWAY, incarnation: 7 }), alive('other')])
   if (accusation !== undefined) me.hear([accusation])
   me.core.membership.clear()
@@ -37,14 +37,15 @@ describe('a member that shows a sign of life', () => {
     expect(accusations(me)).toMatchObject([{ type: 'dead', node: 'away' }])
   })
 
-  it('gets the dead message after it has dropped out of our table', () => {
-    const { me } = having(dead('away', 7, 'other'))
-    me.core.members.forget(
-      (slot) => slot === me.slot('away'),
-      () => undefined,
-    )
+  it.each([
+    ['a reminder for as long as a failed member gets gossip', 30_000, 1],
+    ['no reminder after that, which would take it past the veto of a merge', 30_001, 0],
+  ])('gets %s', (_, failedForMs, count) => {
+    const { me, world } = having(dead('away', 7, 'other'))
+    world.run(failedForMs)
+    me.sent()
     me.hear([pingFromAway], AWAY)
-    expect(accusations(me)).toMatchObject([{ type: 'dead', node: 'away', incarnation: 7 }])
+    expect(accusations(me)).toHaveLength(count)
   })
 
   it('gets the reminder at its known address, wherever the packet came from', () => {

@@ -1,5 +1,4 @@
 import { limits } from '../../limits.ts'
-import type { Admission } from '../admission/admission.ts'
 import type { OwnName } from '../admission/own-name.ts'
 import type { Core } from '../core.ts'
 import type { Address } from '../packets/source.ts'
@@ -20,33 +19,34 @@ const BURST_ROUNDS = 5
 const NEWS = { kind: 'news' } as const
 
 /**
- * Tells all other members our state when they lack it (`Core.peersLackOurState`), in a cluster of
- * up to `limits.toldDirectly` members. Each such round sends one packet to every member. Gossip
- * carries the same messages, and makes up for lost packets.
+ * Tells all other members of our own join, changes and leave, in a cluster of up to
+ * `limits.toldDirectly` members. Each such round sends one packet to every member. Gossip carries
+ * the same messages, and makes up for lost packets.
  *
- * - The others lack our state after our first contact with a cluster, and after each change,
- *   refutation or leave.
+ * - Only our first join and the application's calls cause a round. A refutation does not, because
+ *   one forged packet would then set off a hundred.
  * - Beyond a burst, the rounds send no more packets a second than gossip may. Further changes share
- *   the next round, which carries the latest one. That limit also bounds what forged accusations
- *   can make us send.
+ *   the next round, which carries the latest one.
  * - A seed replies to a join before it decides on the newcomer. So a newcomer starts no round until
  *   a packet shows that some member has accepted it (`Core.isAccepted`).
  */
 export class OwnNews {
   private readonly core: Core
-  private readonly admission: Admission
   private readonly ownName: OwnName
   private readonly gossip: Gossip
+  /** Whether our latest join or change still needs its round. */
+  private isPending = false
   private isTimerSet = false
   /** Whether we have ever asked a peer to accept us. The first member of a cluster has not. */
   private isNewcomer = false
-  private hasMetCluster = false
+  private hasJoined = false
   /** The member that answered our first join, until `JOIN_DELAY_MS` has passed. */
   private seed: Address | undefined
+  /** The time by which gossip, at its full rate, would have sent as many packets as our rounds. */
+  private paidUntil = Number.NEGATIVE_INFINITY
 
-  constructor(core: Core, admission: Admission, ownName: OwnName, gossip: Gossip) {
+  constructor(core: Core, ownName: OwnName, gossip: Gossip) {
     this.core = core
-    this.admission = admission
     this.ownName = ownName
     this.gossip = gossip
   }
@@ -56,31 +56,19 @@ export class OwnNews {
   }
 
   joinAnswered(seed: Address): void {
-    if (this.core.hasLivePeers) this.metCluster(seed)
+    if (this.hasJoined || !this.core.hasLivePeers) return
+    this.hasJoined = true
+    if (!this.sendsRounds) return
+    this.isPending = true
+    this.seed = seed
+    this.setTimer(JOIN_DELAY_MS)
   }
 
-  /**
-   * Called when a member has joined us, and has brought further members along. That is how a cluster
-   * finds a restarted seed, which may never join anybody itself.
-   */
-  joinedByCluster(): void {
-    const { core } = this
-    // The caller may yet refuse us. So the round may spread only what we are about to gossip anyway.
-    if (!core.membership.has(core.selfRecord.name)) return
-    core.isAccepted = true
-    this.metCluster(undefined)
-  }
-
-  /**
-   * Schedules a round if one is due. The engine calls this after work that may have changed our state.
-   * The timer lets the changes in one turn of the event loop share a round. So do the accusations
-   * that a member finds in its socket after a pause.
-   */
-  arm(): void {
-    const { core } = this
-    if (!core.peersLackOurState) return
-    if (!this.sendsRounds) core.peersLackOurState = false
-    else if (this.mayAnnounce) this.setTimer(0)
+  /** The timer lets several changes in one turn of the event loop share a round. */
+  changed(): void {
+    if (!this.sendsRounds) return
+    this.isPending = true
+    this.setTimer(0)
   }
 
   /**
@@ -91,9 +79,9 @@ export class OwnNews {
    * has connected. By then we also know which members leave with us, so the gossip goes to the rest.
    */
   left(): void {
-    const { core } = this
-    core.peersLackOurState = false
+    this.isPending = false
     if (!this.sendsRounds || this.isNameInDoubt) return
+    const { core } = this
     const recipients = pickRecipients(core)
     for (const to of recipients.splice(0, core.transmitLimit)) {
       const ack = new AwaitedAck(core, () => this.gossip.sendOnce())
@@ -108,35 +96,28 @@ export class OwnNews {
     this.seed = undefined
     // The ack carries the seed's gossip, which has our alive message if the seed has accepted us.
     if (seed !== undefined && !core.isAccepted) new Echo(core, seed, () => undefined)
-    if (core.peersLackOurState && this.sendsRounds && this.mayAnnounce) this.sendRound()
   }
 
-  /** Sends the round, or sets the timer for the moment at which the rate limit allows it. */
-  private sendRound(): void {
+  /** Sends the pending round if it may go now. The engine calls this after packets and timers. */
+  sendPending(): void {
+    if (!this.isPending || this.isTimerSet) return
     const { core } = this
-    const { livePeerCount, settings, now } = core
-    // A restarted seed is still pinging the members that it has just heard of.
-    const candidates = this.admission.candidates(limits.toldDirectly - livePeerCount)
-    const packets = livePeerCount + candidates.length
-    const roundMs = (packets * settings.gossipIntervalMs) / settings.gossipNodes
-    const waitMs = Math.ceil(core.roundsPaidUntil - (BURST_ROUNDS - 1) * roundMs - now)
+    const { isAccepted, livePeerCount, settings, now } = core
+    if ((this.isNewcomer && !isAccepted) || this.isNameInDoubt) return
+    if (!this.sendsRounds) {
+      this.isPending = false
+      return
+    }
+    const roundMs = (livePeerCount * settings.gossipIntervalMs) / settings.gossipNodes
+    const waitMs = Math.ceil(this.paidUntil - (BURST_ROUNDS - 1) * roundMs - now)
     if (waitMs > 0) {
       this.setTimer(waitMs)
       return
     }
-    core.peersLackOurState = false
-    core.roundsPaidUntil = Math.max(core.roundsPaidUntil, now) + roundMs
-    sendState(core, core.self, [...pickRecipients(core), ...candidates])
+    this.isPending = false
+    this.paidUntil = Math.max(this.paidUntil, now) + roundMs
+    sendState(core, core.self, pickRecipients(core))
     core.ownGossip.sentDirectly()
-  }
-
-  private metCluster(seed: Address | undefined): void {
-    if (this.hasMetCluster) return
-    this.hasMetCluster = true
-    if (!this.sendsRounds) return
-    this.core.peersLackOurState = true
-    this.seed = seed
-    this.setTimer(JOIN_DELAY_MS)
   }
 
   /** A member whose settings turn gossip off stays silent, and Go's rules have no rounds. */
@@ -144,10 +125,6 @@ export class OwnNews {
     const { rules, settings, livePeerCount } = this.core
     const gossips = settings.gossipIntervalMs > 0 && settings.gossipNodes > 0
     return rules.beyondGo && gossips && livePeerCount < limits.toldDirectly
-  }
-
-  private get mayAnnounce(): boolean {
-    return (this.core.isAccepted || !this.isNewcomer) && !this.isNameInDoubt
   }
 
   /** Whether another process holds our name, or may hold it. */

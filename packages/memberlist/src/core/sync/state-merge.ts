@@ -5,7 +5,6 @@ import type { RejectionReason } from '../../wire/rejection.ts'
 import { Span } from '../../wire/span.ts'
 import type { Core } from '../core.ts'
 import type { Gossip } from '../gossip/gossip.ts'
-import type { OwnNews } from '../gossip/own-news.ts'
 import type { Source } from '../packets/source.ts'
 import { Name, type NodeRecord, recordOf } from '../table/registry.ts'
 import { ALIVE, DEAD, LEFT, type State, SUSPECT } from '../table/state.ts'
@@ -57,7 +56,6 @@ export class StateMerge {
   private readonly core: Core
   private readonly alive: AliveMessages
   private readonly gossip: Gossip
-  private readonly news: OwnNews
   private readonly source: { host: string; port: number; via: Source['via'] }
   private readonly reader = new Reader()
   private readonly node = new AliveView()
@@ -72,7 +70,6 @@ export class StateMerge {
     core: Core,
     alive: AliveMessages,
     gossip: Gossip,
-    news: OwnNews,
     bytes: Uint8Array,
     start: number,
     end: number,
@@ -81,7 +78,6 @@ export class StateMerge {
     this.core = core
     this.alive = alive
     this.gossip = gossip
-    this.news = news
     this.source = { host, port: 0, via: 'stream' }
     const header = new PushPullHeaderView()
     this.reader.reset(bytes, start, end)
@@ -155,10 +151,7 @@ export class StateMerge {
       this.applied++
     }
     this.gossip.arm()
-    if (this.applied < this.nodes) return this.failure !== undefined
-    if (this.join && this.source.via === 'stream' && this.nodes > 1) this.news.joinedByCluster()
-    this.news.arm()
-    return true
+    return this.applied === this.nodes || this.failure !== undefined
   }
 
   /**

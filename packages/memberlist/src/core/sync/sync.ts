@@ -3,7 +3,6 @@ import type { Settings } from '../../config.ts'
 import { limits } from '../../limits.ts'
 import { writePing } from '../../wire/ping.ts'
 import type { Span } from '../../wire/span.ts'
-import { spanText } from '../../wire/text.ts'
 import { Writer } from '../../wire/writer.ts'
 import type { Effects, KnownMember } from '../effects.ts'
 import { isHearsayIncarnation, pushPullIntervalMs } from '../formulas.ts'
@@ -216,12 +215,6 @@ export class Sync {
    */
   hasFailed(name: string): boolean {
     return this.failed.has(name)
-  }
-
-  /** The last known record and incarnation of a member for which `hasFailed` is true. */
-  failedMember(name: Span): Pick<FailedMember, 'record' | 'incarnation'> | undefined {
-    // Check the size first, because decoding the name allocates a string.
-    return this.failed.size > 0 ? this.failed.get(spanText(name)) : undefined
   }
 
   /**

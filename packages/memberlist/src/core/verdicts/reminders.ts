@@ -1,8 +1,8 @@
-import { writeDead } from '../../wire/accusation.ts'
 import type { Span } from '../../wire/span.ts'
 import type { Core } from '../core.ts'
-import { beginPacket, send } from '../packets/sender.ts'
+import { sendState } from '../gossip/direct.ts'
 import type { NodeRecord } from '../table/registry.ts'
+import { DEAD } from '../table/state.ts'
 import { accuse } from './suspect.ts'
 
 /**
@@ -10,8 +10,10 @@ import { accuse } from './suspect.ts'
  * A member that was cut off has missed the gossip about itself, so it does not know that it has to
  * refute. In Go it learns that only from a push/pull.
  *
- * A member gets at most one reminder in each probe timeout. Otherwise two members that accuse each
- * other would keep answering each other's reminders.
+ * - A failed member gets reminders only for as long as it gets gossip. After that, it has to come back
+ *   through a push/pull, which the application's `merge` delegate can refuse.
+ * - A member gets at most one reminder in each probe timeout. Otherwise two members that accuse each
+ *   other would answer each other's reminders as fast as the network allows.
  */
 export class Reminders {
   private readonly core: Core
@@ -24,19 +26,18 @@ export class Reminders {
   /** Handles a ping or an accusation of us, from the member with this name. */
   heardFrom(name: Span): void {
     const { core } = this
-    if (!core.rules.beyondGo) return
-    const slot = core.members.find(name.bytes, name.start, name.end)
+    const { members, settings, now } = core
+    const slot = members.find(name.bytes, name.start, name.end)
+    if (slot < 0 || !core.rules.beyondGo) return
     const suspicion = core.suspicions.get(slot)
-    const accused = suspicion ?? core.sync.failedMember(name)
-    if (accused === undefined) return
-    const { record, incarnation } = accused
+    const hasJustFailed =
+      members.state(slot) === DEAD && now - members.since(slot) <= settings.gossipToTheDeadMs
+    if (suspicion === undefined && !hasJustFailed) return
+    const record = members.record(slot)
     const sentAt = this.sentAt.get(record) ?? Number.NEGATIVE_INFINITY
-    if (core.now < sentAt + core.settings.probeTimeoutMs) return
-    this.sentAt.set(record, core.now)
-    if (suspicion !== undefined) accuse(core, suspicion)
-    else {
-      writeDead(beginPacket(core), incarnation, record.name.bytes, core.selfRecord.name.bytes)
-      send(core, record, false)
-    }
+    if (now < sentAt + settings.probeTimeoutMs) return
+    this.sentAt.set(record, now)
+    if (suspicion === undefined) sendState(core, slot, [record])
+    else accuse(core, suspicion)
   }
 }
