@@ -10,6 +10,7 @@ import { retransmitLimit } from './formulas.ts'
 import { OwnGossip } from './gossip/own-gossip.ts'
 import type { ChoosePartners } from './gossip/partners.ts'
 import { type Finished, TransmitLimitedQueue } from './gossip/queue.ts'
+import { Rounds } from './gossip/rounds.ts'
 import type { Address, Source } from './packets/source.ts'
 import { AckHandlers } from './probe/ack-handlers.ts'
 import type { WatchStreams } from './probe/watch-streams.ts'
@@ -111,6 +112,7 @@ export class Core {
   readonly recentReturns = new RecentReturns(this)
   readonly sync = new Sync(this)
   readonly ownGossip = new OwnGossip()
+  readonly rounds = new Rounds(this)
   readonly ackHandlers: AckHandlers
   readonly builder: PacketBuilder
   /** Scratch space for the next message that is queued. */

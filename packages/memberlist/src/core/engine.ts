@@ -64,7 +64,7 @@ export class Engine {
     const { watchStreams } = this.core
     this.watches = watchStreams && new Watches(this.core, watchStreams)
     this.gossip = new Gossip(this.core)
-    this.news = new OwnNews(this.core, this.alive.ownName, this.gossip)
+    this.news = new OwnNews(this.core, this.alive.admission, this.alive.ownName, this.gossip)
     this.receiver = new Receiver(this.core, this.alive, this.pingResponder)
   }
 
@@ -242,7 +242,7 @@ export class Engine {
 
   /** Begins merging a peer's push/pull message. `start` is the offset after its type byte. */
   beginMerge(bytes: Uint8Array, start: number, end: number, host: string): StateMerge {
-    return new StateMerge(this.core, this.alive, this.gossip, bytes, start, end, host)
+    return new StateMerge(this.core, this.alive, this.gossip, this.news, bytes, start, end, host)
   }
 
   /**
@@ -324,7 +324,6 @@ export class Engine {
   updateMeta(now: number, meta: Uint8Array): void {
     const { name, address, port, versions, host } = this.core.selfRecord
     this.describe(now, NodeRecord.of(name, address, port, meta, versions, host))
-    this.news.changed()
   }
 
   /**

@@ -53,18 +53,19 @@ export function announceSelf(core: Core): void {
 }
 
 /**
- * Sets our incarnation to one above the given one. Then gossips our alive message, unless another
- * process holds our name. At the highest 32-bit value, the incarnation stays the same, or wraps
- * around under Go's rules.
+ * Sets our incarnation to one above the given one. Then spreads our alive message by gossip and by
+ * a round, unless another process holds our name. At the highest 32-bit value, the incarnation stays
+ * the same, or wraps around under Go's rules.
  */
 export function raiseIncarnation(core: Core, incarnation: number): void {
   const next = core.rules.beyondGo ? Math.min(incarnation + 1, HIGHEST) : (incarnation + 1) >>> 0
   core.members.setIncarnation(core.self, next)
   announceSelf(core)
+  core.rounds.request()
 }
 
 /**
- * Refutes a suspect or dead message about us, by gossiping an alive message with a higher
+ * Refutes a suspect or dead message about us, by spreading an alive message with a higher
  * incarnation (Go: `refute`). This also worsens our health score, since we may have been too slow
  * to answer (Lifeguard).
  *

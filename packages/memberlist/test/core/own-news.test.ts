@@ -390,9 +390,9 @@ describe('a member that the others call', () => {
     expect(directPackets(me)).toHaveLength(100)
   })
 
-  it('sends no round for a second call', () => {
+  it('sends no round for a call once it has admitted a member', () => {
     const { me, world } = called()
-    me.merge(cluster, { join: true })
+    me.merge([{ name: 'newcomer', incarnation: 1_000 }], { join: true })
     world.run(20)
     me.sent()
     me.merge(cluster, { join: true })
@@ -410,8 +410,8 @@ describe('a member that the others call', () => {
     expect(directPackets(me)).toEqual([])
   })
 
-  it('sends no round if it has its own cluster, which the caller may have refused', () => {
-    const { me, world } = among(8, { settings: SLOW_GOSSIP })
+  it('sends no round that says more than its gossip, since the caller may have refused it', () => {
+    const { me, world } = wary({ settings: SLOW_GOSSIP })
     me.merge([{ name: 'x' }, { name: 'y' }], { join: true })
     world.run(20)
     expect(directPackets(me)).toEqual([])
@@ -437,6 +437,17 @@ describe('a newcomer', () => {
     const packets = directPackets(newcomer)
     expect(packets).toHaveLength(9)
     expect(packets[0].messages).toMatchObject([{ meta: 'links and store' }])
+  })
+
+  it('gives the seed its 20 ms even after it has had to refute the reply', () => {
+    const { me, world } = among(8, { settings: SLOW_GOSSIP })
+    const join = me.engine.beginPushPull(true, undefined)
+    me.merge([{ name: 'me', host: me.host, incarnation: me.incarnation(), state: DEAD }])
+    join.ended(world.now, { host: '10.0.1.0', port: 7946 }, 1)
+    world.run(19)
+    expect(me.sent()).toEqual([])
+    world.run(1)
+    expect(me.said()).toMatchObject([{ type: 'ping' }])
   })
 
   it('sends no round for a later join', () => {
@@ -483,7 +494,6 @@ describe('a newcomer', () => {
     world.run(1_000)
     me.sent()
     me.hear([ping(1, 'me')])
-    world.run(0)
     expect(directPackets(me)).toHaveLength(8)
   })
 

@@ -1,4 +1,5 @@
 import { limits } from '../../limits.ts'
+import type { Admission } from '../admission/admission.ts'
 import type { OwnName } from '../admission/own-name.ts'
 import type { Core } from '../core.ts'
 import type { Address } from '../packets/source.ts'
@@ -13,40 +14,29 @@ import type { Gossip } from './gossip.ts'
  */
 const JOIN_DELAY_MS = 20
 
-/** How many rounds may follow each other at once, before the rate limit delays the next. */
-const BURST_ROUNDS = 5
-
-const NEWS = { kind: 'news' } as const
-
 /**
- * Tells all other members of our own join, changes and leave, in a cluster of up to
- * `limits.toldDirectly` members. Each such round sends one packet to every member. Gossip carries
- * the same messages, and makes up for lost packets.
+ * Tells all other members our state when they lack it, in a cluster of up to `limits.toldDirectly`
+ * members. That is so after our first contact with a cluster, and after each change, refutation or
+ * leave. Each such round sends one packet to every member, and `Rounds` limits their rate. Gossip
+ * carries the same messages, and makes up for lost packets.
  *
- * - Only our first join and the application's calls cause a round. A refutation does not, because
- *   one forged packet would then set off a hundred.
- * - Beyond a burst, the rounds send no more packets a second than gossip may. Further changes share
- *   the next round, which carries the latest one.
- * - A seed replies to a join before it decides on the newcomer. So a newcomer starts no round until
- *   a packet shows that some member has accepted it (`Core.isAccepted`).
+ * A seed replies to a join before it decides on the newcomer. So a newcomer starts no round until a
+ * packet shows that some member has accepted it (`Core.isAccepted`).
  */
 export class OwnNews {
   private readonly core: Core
+  private readonly admission: Admission
   private readonly ownName: OwnName
   private readonly gossip: Gossip
-  /** Whether our latest join or change still needs its round. */
-  private isPending = false
-  private isTimerSet = false
   /** Whether we have ever asked a peer to accept us. The first member of a cluster has not. */
   private isNewcomer = false
   private hasJoined = false
   /** The member that answered our first join, until `JOIN_DELAY_MS` has passed. */
   private seed: Address | undefined
-  /** The time by which gossip, at its full rate, would have sent as many packets as our rounds. */
-  private paidUntil = Number.NEGATIVE_INFINITY
 
-  constructor(core: Core, ownName: OwnName, gossip: Gossip) {
+  constructor(core: Core, admission: Admission, ownName: OwnName, gossip: Gossip) {
     this.core = core
+    this.admission = admission
     this.ownName = ownName
     this.gossip = gossip
   }
@@ -56,19 +46,25 @@ export class OwnNews {
   }
 
   joinAnswered(seed: Address): void {
-    if (this.hasJoined || !this.core.hasLivePeers) return
+    const { hasLivePeers, rounds } = this.core
+    if (this.hasJoined || !hasLivePeers) return
     this.hasJoined = true
-    if (!this.sendsRounds) return
-    this.isPending = true
+    if (!rounds.areEnabled) return
     this.seed = seed
-    this.setTimer(JOIN_DELAY_MS)
+    rounds.request(JOIN_DELAY_MS)
   }
 
-  /** The timer lets several changes in one turn of the event loop share a round. */
-  changed(): void {
-    if (!this.sendsRounds) return
-    this.isPending = true
-    this.setTimer(0)
+  /**
+   * Called before we merge the join of a member that brings further members along. That is how a
+   * cluster finds a restarted seed, which may never join anybody itself.
+   */
+  joinedByCluster(): void {
+    const { core } = this
+    // We cannot tell whether the caller accepts us. So the round may spread only an alive message
+    // that we would gossip to the same members anyway.
+    if (core.hasLivePeers || !core.membership.has(core.selfRecord.name)) return
+    this.isNewcomer = false
+    core.rounds.request(JOIN_DELAY_MS)
   }
 
   /**
@@ -79,9 +75,9 @@ export class OwnNews {
    * has connected. By then we also know which members leave with us, so the gossip goes to the rest.
    */
   left(): void {
-    this.isPending = false
-    if (!this.sendsRounds || this.isNameInDoubt) return
     const { core } = this
+    core.rounds.cancel()
+    if (!core.rounds.areEnabled || this.isNameInDoubt) return
     const recipients = pickRecipients(core)
     for (const to of recipients.splice(0, core.transmitLimit)) {
       const ack = new AwaitedAck(core, () => this.gossip.sendOnce())
@@ -92,7 +88,8 @@ export class OwnNews {
 
   timerFired(): void {
     const { core, seed } = this
-    this.isTimerSet = false
+    core.rounds.timerFired()
+    if (core.rounds.isWaiting) return
     this.seed = undefined
     // The ack carries the seed's gossip, which has our alive message if the seed has accepted us.
     if (seed !== undefined && !core.isAccepted) new Echo(core, seed, () => undefined)
@@ -100,40 +97,22 @@ export class OwnNews {
 
   /** Sends the pending round if it may go now. The engine calls this after packets and timers. */
   sendPending(): void {
-    if (!this.isPending || this.isTimerSet) return
     const { core } = this
-    const { isAccepted, livePeerCount, settings, now } = core
-    if ((this.isNewcomer && !isAccepted) || this.isNameInDoubt) return
-    if (!this.sendsRounds) {
-      this.isPending = false
+    const { rounds } = core
+    if (!rounds.isDue || (this.isNewcomer && !core.isAccepted) || this.isNameInDoubt) return
+    if (!rounds.areEnabled) {
+      rounds.cancel()
       return
     }
-    const roundMs = (livePeerCount * settings.gossipIntervalMs) / settings.gossipNodes
-    const waitMs = Math.ceil(this.paidUntil - (BURST_ROUNDS - 1) * roundMs - now)
-    if (waitMs > 0) {
-      this.setTimer(waitMs)
-      return
-    }
-    this.isPending = false
-    this.paidUntil = Math.max(this.paidUntil, now) + roundMs
-    sendState(core, core.self, pickRecipients(core))
+    // A restarted seed is still pinging the members that it has just heard of.
+    const candidates = this.admission.candidates(limits.toldDirectly - core.livePeerCount)
+    if (!rounds.begin(core.livePeerCount + candidates.length)) return
+    sendState(core, core.self, [...pickRecipients(core), ...candidates])
     core.ownGossip.sentDirectly()
-  }
-
-  /** A member whose settings turn gossip off stays silent, and Go's rules have no rounds. */
-  private get sendsRounds(): boolean {
-    const { rules, settings, livePeerCount } = this.core
-    const gossips = settings.gossipIntervalMs > 0 && settings.gossipNodes > 0
-    return rules.beyondGo && gossips && livePeerCount < limits.toldDirectly
   }
 
   /** Whether another process holds our name, or may hold it. */
   private get isNameInDoubt(): boolean {
     return this.ownName.isChecking || this.core.nameHolder !== undefined
-  }
-
-  private setTimer(delayMs: number): void {
-    if (!this.isTimerSet) this.core.effects.setTimer(NEWS, delayMs)
-    this.isTimerSet = true
   }
 }

@@ -5,6 +5,7 @@ import type { RejectionReason } from '../../wire/rejection.ts'
 import { Span } from '../../wire/span.ts'
 import type { Core } from '../core.ts'
 import type { Gossip } from '../gossip/gossip.ts'
+import type { OwnNews } from '../gossip/own-news.ts'
 import type { Source } from '../packets/source.ts'
 import { Name, type NodeRecord, recordOf } from '../table/registry.ts'
 import { ALIVE, DEAD, LEFT, type State, SUSPECT } from '../table/state.ts'
@@ -56,6 +57,7 @@ export class StateMerge {
   private readonly core: Core
   private readonly alive: AliveMessages
   private readonly gossip: Gossip
+  private readonly news: OwnNews
   private readonly source: { host: string; port: number; via: Source['via'] }
   private readonly reader = new Reader()
   private readonly node = new AliveView()
@@ -70,6 +72,7 @@ export class StateMerge {
     core: Core,
     alive: AliveMessages,
     gossip: Gossip,
+    news: OwnNews,
     bytes: Uint8Array,
     start: number,
     end: number,
@@ -78,6 +81,7 @@ export class StateMerge {
     this.core = core
     this.alive = alive
     this.gossip = gossip
+    this.news = news
     this.source = { host, port: 0, via: 'stream' }
     const header = new PushPullHeaderView()
     this.reader.reset(bytes, start, end)
@@ -142,6 +146,7 @@ export class StateMerge {
     if (this.applied === 0) {
       this.rewind()
       this.core.members.expect(Math.min(this.nodes + 1, this.core.settings.maxMembers))
+      if (this.join && this.source.via === 'stream' && this.nodes > 1) this.news.joinedByCluster()
     }
     const until = Math.min(this.nodes, this.applied + maxEntries)
     while (this.applied < until && this.failure === undefined) {

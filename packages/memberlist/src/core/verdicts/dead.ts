@@ -91,11 +91,10 @@ export function isCurrent(core: Core, slot: number, incarnation: number, source:
 
 /**
  * Handles an accusation that we have already refuted. Some member has missed the refutation, so we
- * gossip our alive message again, unless it is still queued or we are leaving. Go does not do this.
+ * spread our alive message again, unless it is still queued or we are leaving. Go does not do this.
  */
 function refuteAgain(core: Core): void {
   if (!core.rules.beyondGo || core.leaving || core.membership.has(core.selfRecord.name)) return
   announceSelf(core)
-  // Old accusations keep arriving for a while after a round. Later ones suggest that it was lost.
-  if (core.now >= core.roundsPaidUntil) core.peersLackOurState = true
+  core.rounds.requestAgain()
 }
