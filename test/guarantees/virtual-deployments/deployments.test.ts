@@ -167,16 +167,18 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['singleton', 'recovery'],
       episodes: [{ situation: 'holder blocks through a recovery', faults: [] }],
     },
+    // About one seed in sixty does not need this excuse.
     lockHeldWhileFetching: {
+      seeds: 3,
+      needing: [1, 3],
       leasesMs: [30_000],
       checkers: ['locks'],
       episodes: [{ situation: 'waiter misses writes in long steps', faults: [] }],
     },
-    // About one seed in three has this wait. At that share, one set of 30 seeds in 100,000 would
-    // break a bound by chance.
+    // About one seed in four has this wait, and any change in the traffic changes which ones do.
     lockSlowAfterCopy: {
       seeds: 30,
-      needing: [1, 24],
+      needing: [1, 20],
       size: 2,
       most: 2,
       roundTripMs: 10,
@@ -210,7 +212,7 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
 
   it.each(Object.keys(EXCUSES).filter(isRare))(
-    'is triggered by a fixed test plan, in which no seed breaks a guarantee (%s)',
+    'is triggered by a fixed test plan, which breaks no guarantee (%s)',
     { timeout: 600_000 },
     async (name) => {
       expect(pinned).toHaveProperty(name)
