@@ -1,5 +1,6 @@
 import { Named } from '../common/named.ts'
 import { text, tuple } from '../common/shapes.ts'
+import { noticeAtJoin } from '../node/members/join-notice.ts'
 import type { ClusterNode } from '../node/node.ts'
 import {
   type Copy,
@@ -46,6 +47,11 @@ export interface LimiterStats {
 }
 
 const LIFT = 'hearsay:limiter:lift'
+/**
+ * In place of a limiter's name, which is never empty, this says that any key may have been reset.
+ * It has no effect on releases up to 0.13.
+ */
+const ANY = ''
 const LIFT_TIMEOUT_MS = 1_000
 
 const KIND: Omit<Kind<Take, Counted, Copy>, 'table'> = {
@@ -102,7 +108,12 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     // A departed process may have reset a key without telling us. We could then be refusing that
     // key wrongly, so mark the cached refusals for a recheck with their keys' owners.
     node.departures.add(() => this.host.refusals.doubt(clock.now()))
-    node.requests.handle(LIFT, tuple(text, text), ([name, key]) => this.host.lift(name, key))
+    // A process that returns after we declared it failed was told of no resets in the meantime.
+    noticeAtJoin(node, LIFT, [ANY, ''], () => this.host.refusals.lifts > 0)
+    node.requests.handle(LIFT, tuple(text, text), ([name, key]) => {
+      if (name === ANY) this.host.refusals.doubt(clock.now())
+      else this.host.lift(name, key)
+    })
   }
 
   get(name: string, options: LimiterOptions): Limiter {

@@ -1,9 +1,9 @@
 import { share } from '../codec/values.ts'
-import { HearsayError } from '../common/errors.ts'
 import { anything, either, number, oneOf, text, tuple } from '../common/shapes.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import { WarningInterval } from '../common/warning-interval.ts'
 import { listNames } from '../node/health.ts'
+import { noticeAtJoin } from '../node/members/join-notice.ts'
 import { type Change, type Listing, MemberState } from '../node/members/member-state.ts'
 import { isChange } from '../node/members/member-state-wire.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -86,10 +86,8 @@ export class OnDemand {
     node.departures.add((member) => {
       for (const { readers } of this.rooms.values()) readers.delete(member)
     })
-    // A reader that we declared failed may have noticed nothing, and would then never subscribe
-    // again. Asking every member that joins works after an absence of any length, and needs no
-    // record of the members that never return.
-    node.membership.on('join', ({ member }) => this.askToReadAgain(member.name))
+    // A reader that returns after we declared it failed has to subscribe again.
+    noticeAtJoin(node, CHANGED, [EVERY, null], () => this.rooms.size > 0)
     node.requests.handle(READ, tuple(text, text), ([name, after], { from }) => {
       const room = this.rooms.get(name)
       const listing = room?.state.listing(after)
@@ -217,26 +215,6 @@ export class OnDemand {
       this.host.update(`${member} ${id}`, value, former),
     )
     return state
-  }
-
-  /**
-   * Tells a member to fetch our keys again. We repeat this until it answers or is gone, or until we
-   * track no keys. An agent answers that it has no handler.
-   */
-  private async askToReadAgain(member: string): Promise<void> {
-    const { node } = this
-    const isNeeded = (): boolean =>
-      this.rooms.size > 0 &&
-      !node.isClosed &&
-      node.membership.peers.some(({ name }) => name === member)
-    while (isNeeded()) {
-      const hasAnswered = await node.requests.transfer(member, CHANGED, [EVERY, null]).then(
-        () => true,
-        (error: unknown) => error instanceof HearsayError && error.code === 'ERR_NO_HANDLER',
-      )
-      if (hasAnswered) return
-      await sleep(node.clock, RETRY_MS)
-    }
   }
 
   /**

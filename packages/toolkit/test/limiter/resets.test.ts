@@ -1,5 +1,5 @@
 // @module-tag simulation
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { Limiters } from '../../src/limiter/limiters.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
@@ -136,6 +136,19 @@ describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible']
         expect(await each((key) => passing(c, key))).toEqual([LIMIT])
       },
     )
+
+    it('keeps a reset that a process made while it was cut off, although the others then moved the old count to a new owner', async () => {
+      const { world, all, each } = await start(hosts[name])
+      const [away, b] = all
+      expect(await each((key) => passing(b, key))).toEqual([LIMIT])
+      await world.advance(500)
+      const heal = world.partition([away])
+      await each((key) => away.limits.reset(key))
+      await world.advance(12_000)
+      heal()
+      await world.advance(15_000)
+      expect(await each((key) => passing(b, key))).toEqual([LIMIT])
+    })
   },
 )
 
@@ -160,6 +173,31 @@ it('a process that missed a rate limit reset admits the client as soon as `peek`
   await each((key) => all[1].limits.resetHere(key))
   expect(await each(async (key) => (await all[2].limits.peek(key)).allowed)).toEqual([true])
   expect(await each(take)).toEqual([true])
+})
+
+it('a process admits a client whose key was reset while the others had declared that process failed, even if its links stayed open', async () => {
+  const open = (cluster) => cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
+  const { world, all, each } = await start(open)
+  const [, b, away] = all
+  const take = async (key) => (await away.limits.take(key)).allowed
+  // For 10 s after a link has opened, a process rechecks its refusals anyway.
+  await world.advance(12_000)
+  expect([await each(take), await each(take)]).toEqual([[true], [false]])
+  const restartProxy = away.stopGossipProxy()
+  await world.during(new Promise((resolve) => b.cluster.on('fail', resolve)))
+  await each((key) => b.limits.reset(key))
+  restartProxy()
+  await world.advance(15_000)
+  expect(await each(take)).toEqual([true])
+})
+
+it('a process that knows of no rate limit reset sends a new process no notice about resets', async () => {
+  const { world, all, each } = await start(hosts['cluster.limiter'])
+  await each((key) => all[0].limits.passes(key))
+  const transfer = vi.spyOn(all[0].node.requests, 'transfer')
+  await world.join()
+  const toNewcomer = transfer.mock.calls.map(([, handler]) => handler)
+  expect(toNewcomer.filter((handler) => handler.includes('lift'))).toEqual([])
 })
 
 it('a process keeps refusing a rate limit key even after it learns that the process that owns the key has evicted the count', async () => {

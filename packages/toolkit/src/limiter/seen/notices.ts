@@ -17,7 +17,13 @@ const MAX_INFORMED = 4_096
 /** The key of a notice whose only purpose is to advance the receiver's logical clock. */
 const TIME = ''
 
-type Change = readonly [key: string, isDeleted: boolean]
+interface News {
+  readonly isDeleted: boolean
+  /** For a count that another process has reported, the logical time of that report. */
+  readonly stamp: number | undefined
+}
+
+type Change = readonly [key: string, news: News]
 
 /**
  * Sends and receives notices about keys. A key's owner notifies the other processes when the key
@@ -30,8 +36,8 @@ export class Notices {
   private readonly peers: OwnerPeers
   private readonly table: Table<never, unknown, unknown>
   private readonly seen: LastSeen
-  /** The keys to report in the next notice, each with whether its entry was deleted. */
-  private readonly changed = new Map<string, boolean>()
+  /** The keys to report in the next notice. */
+  private readonly changed = new Map<string, News>()
   private isPaused = false
   private caller: string | undefined
   /**
@@ -65,10 +71,12 @@ export class Notices {
   /**
    * Queues a notice about a key.
    * @param isUrgent if true, the notice is sent at once, even during a pause
+   * @param stamp the logical time of the report that this notice passes on. With the current time
+   * instead, an old count would undo a reset of which this process has not heard yet.
    */
-  add(key: string, isUrgent = false): void {
+  add(key: string, isUrgent = false, stamp?: number): void {
     if (this.node.view.joined.length < 2) return
-    this.changed.set(key, this.table.keyStateOf(key) === undefined)
+    this.changed.set(key, { isDeleted: this.table.keyStateOf(key) === undefined, stamp })
     const urgentKey = isUrgent ? key : undefined
     if (!this.isPaused) this.sendAndPause(urgentKey)
     else if (isUrgent || this.changed.size >= MAX_BATCH) this.send(urgentKey)
@@ -150,19 +158,19 @@ export class Notices {
     return remembering.length
   }
 
-  private tallyOf(key: string, state: KeyState): Tally {
+  private tallyOf(key: string, state: KeyState, reportedAt?: number): Tally {
     const setAt = this.table.setAtOf?.(key)
-    const stamp = setAt || this.seen.logicalClock.next(this.node.clock.now())
+    const stamp = setAt || (reportedAt ?? this.seen.logicalClock.next(this.node.clock.now()))
     return { ...state, key, stamp, setAt }
   }
 
   private sendChanges(members: readonly string[], changes: readonly Change[]): void {
-    const all = changes.flatMap(([key, isDeleted]): Tally[] => {
+    const all = changes.flatMap(([key, { isDeleted, stamp }]): Tally[] => {
       // A key may have no entry because it was deleted, or because the entry was handed over to a
       // new owner after the notice was queued. Skip the key in the second case, or the receivers
       // would conclude that it was deleted.
       const state = this.table.keyStateOf(key) ?? (isDeleted ? UNUSED : undefined)
-      return state === undefined ? [] : [this.tallyOf(key, state)]
+      return state === undefined ? [] : [this.tallyOf(key, state, stamp)]
     })
     this.notify(members, all)
   }

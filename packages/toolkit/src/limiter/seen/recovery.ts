@@ -175,7 +175,8 @@ export class CountRecovery {
     // Notify the other processes of a used-up key, unless there are no owners. Without owners,
     // every process treats every key as its own. Each receiver would restore the count and send a
     // notice in turn, without end.
-    if (tally.isUsedUp && this.peers.owners.length > 0) this.notices.add(tally.key)
+    if (tally.isUsedUp && this.peers.owners.length > 0)
+      this.notices.add(tally.key, false, tally.stamp)
   }
 
   /**
