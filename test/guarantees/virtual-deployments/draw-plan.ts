@@ -5,6 +5,7 @@ import { faults } from './faults.ts'
 import { withHostEpisodes } from './host-episodes.ts'
 import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
 import { stalls } from './stalls.ts'
+import { withVerdictEpisode } from './verdict-episode.ts'
 import { withWorkerEpisode } from './worker-episode.ts'
 
 /** Every so many seeds have 30 processes. One of them costs as much as 30 others. */
@@ -42,7 +43,8 @@ export function drawPlan(seed: number): Plan {
   const draws = new Generator(seed, 'plan')
   const plan = drawMix(seed, draws)
   if (seed % 10 === 5) return { ...plan, ...draws.pick(themes)(draws) }
-  return withWorkerEpisode(seed, withHostEpisodes(seed, plan, plan.hasCoordinator))
+  const mixed = withWorkerEpisode(seed, withHostEpisodes(seed, plan, plan.hasCoordinator))
+  return withVerdictEpisode(seed, mixed)
 }
 
 function drawMix(seed: number, draws: Generator): Plan {

@@ -21,6 +21,7 @@ export function drawSlowLinePlan(seed: number, hasCoordinator = false): Plan {
     most: size,
     minimum: 1,
     hasCoordinator,
+    thread: true,
     roundTripMs: draws.pick([10, 80, 300]),
     dnsOutageMs: 0,
     line: {

@@ -2,6 +2,7 @@ import type { Heal } from '../../../packages/toolkit/src/testing/deployment.ts'
 import type { VirtualProcess } from '../../../packages/toolkit/src/testing/virtual-process.ts'
 import { coordinatorFaults } from './coordinator-faults.ts'
 import { type Fleet, type Inject, ids, type Replica } from './fleet.ts'
+import { oneSidedVerdict } from './one-sided-verdict.ts'
 import { refusals, SHORT_OUTAGES_MS } from './refusals.ts'
 import { stalls } from './stalls.ts'
 
@@ -12,6 +13,7 @@ const SPLIT_FAILOVER_MS = 15_000
 const DURATIONS_MS: Readonly<Partial<Record<string, (fleet: Fleet) => number[]>>> = {
   isolation: () => [15_000, 70_000],
   'long cut of links': () => [45_000, 90_000],
+  'one-sided verdict': () => [20_000],
   'tunnel restarts': () => SHORT_OUTAGES_MS,
   'gossip proxy restarts': () => [1_000, 3_400],
   'long steps': ({ extraLeaseMs }) => [25_000 + 1.5 * extraLeaseMs],
@@ -104,19 +106,21 @@ const harmless: typeof faults = {
   },
 }
 
+/** Stalls record their own trouble. The one-sided verdict is never part of a mix of faults. */
+const allStalls: typeof faults = { ...stalls, 'one-sided verdict': oneSidedVerdict }
+
 export async function injectFault(fleet: Fleet, fault: string): Promise<void> {
   const { draws, running, troubles } = fleet
   if (running.length === 0) return
   const victim = draws.pick(running)
   const typicalMs = draws.pick(DURATIONS_MS[fault]?.(fleet) ?? [3_000, 8_000, 20_000])
   const durationMs = typicalMs * draws.between(0.6, 1.4)
-  fleet.log(fault in stalls ? '' : victim.id, `FAULT for ${Math.round(durationMs)} ms: ${fault}`)
-  if (!(fault in stalls || fault in harmless)) troubles.push({ kind: 'other', victims: [victim] })
-  const heal = { ...faults, ...coordinatorFaults, ...switchFaults, ...harmless }[fault](
-    fleet,
-    victim,
-    durationMs,
-  )
+  fleet.log(fault in allStalls ? '' : victim.id, `FAULT for ${Math.round(durationMs)} ms: ${fault}`)
+  if (!(fault in allStalls || fault in harmless))
+    troubles.push({ kind: 'other', victims: [victim] })
+  const heal = { ...faults, ...allStalls, ...coordinatorFaults, ...switchFaults, ...harmless }[
+    fault
+  ](fleet, victim, durationMs)
   await fleet.world.advance(durationMs)
   heal?.()
   fleet.log('', `THE FAULT ENDS: ${fault}`)

@@ -212,6 +212,7 @@ export class Fleet extends EventEmitter<Events> {
         name: former?.name ?? id,
         minimum: plan.minimum,
         leaseMs,
+        thread: plan.thread,
         logger: { info: () => undefined, warn },
         ...(plan.hasKey && { key: KEY }),
         ...(hasCoordinator && { coordinator }),

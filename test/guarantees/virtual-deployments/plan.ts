@@ -32,6 +32,8 @@ export interface Plan {
   /** How long DNS fails at the cold start. */
   readonly dnsOutageMs: number
   readonly hasKey: boolean
+  /** The option `thread` of every process. Default: true. */
+  readonly thread?: boolean
   readonly hasWrongClocks: boolean
   /** What a replacement keeps: nothing in a Deployment, the name in a StatefulSet, both on a VM. */
   readonly keeps: 'nothing' | 'name' | 'name and address'

@@ -4,6 +4,8 @@ import { changes, coldStart, coordinatorChanges, hostChanges } from './changes.t
 import { checkers } from './checkers/all.ts'
 import { bulk } from './checkers/bulk.ts'
 import type { Checker } from './checkers/checker.ts'
+import { freeLocks } from './checkers/free-locks.ts'
+import { presence } from './checkers/presence.ts'
 import { worker } from './checkers/worker.ts'
 import { drawPlan } from './draw-plan.ts'
 import { Excuses } from './excuses.ts'
@@ -21,8 +23,14 @@ const CALM_MS = 15_000
 /** A run that takes longer waits for a call that never settles. */
 const LONGEST_RUN_MS = 1_500_000
 
-/** `bulk` and `worker` need plans that are made for them. */
-const allCheckers: typeof checkers = { ...checkers, bulk, worker }
+/** The further checkers run only in plans that are made for them. */
+const allCheckers: typeof checkers = {
+  ...checkers,
+  bulk,
+  worker,
+  freeLocks,
+  onDemandPresence: (context) => presence(context, true),
+}
 
 export interface Outcome {
   /** The first violation that each checker found. */

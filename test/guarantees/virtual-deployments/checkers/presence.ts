@@ -2,10 +2,11 @@ import type { Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
 
 /** Every process ends up listing exactly the keys that running processes track, and its events agree. */
-export function presence({ fleet, draws }: Context): Checker {
+export function presence({ fleet, draws }: Context, onDemand = false): Checker {
   const tracked = new Map<Replica, string>()
   const byEvents = new Map<Replica, Set<string>>()
-  const roomOf = ({ cluster }: Replica) => cluster.presence('room', { graceMs: 500 })
+  const roomOf = ({ cluster }: Replica) =>
+    cluster.presence(onDemand ? 'small room' : 'room', { graceMs: 500, onDemand })
   const listOf = (replica: Replica): string[] =>
     roomOf(replica)
       .list()
