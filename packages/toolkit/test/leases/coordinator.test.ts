@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Coordinator, LeaseRequest } from '../../src/index.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import { codesOf, deploy, forever, Runs, untilAborted, winners } from './support.ts'
@@ -140,3 +140,32 @@ it("health() includes a warning that comes from the coordinator's peer discovery
     message: 'It lists one zone.',
   })
 })
+
+it.each(['their work ends', 'the process exits'])(
+  '20 locks cause no listener warning at a coordinator without releaseAll when %s',
+  async (ending) => {
+    const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
+    onTestFinished(() => emitWarning.mockRestore())
+    const { world } = await deploy(0)
+    const { coordinator: engine } = engineIn(world)
+    let released = 0
+    const release = async (_, signal: AbortSignal) => {
+      signal.addEventListener('abort', () => undefined)
+      released++
+    }
+    const connect = async (context) => {
+      const connection = await engine.connect(context)
+      return { ...connection, leases: { ...connection.leases, release } }
+    }
+    const holder = await world.join({ coordinator: { ...engine, connect } })
+    let finish = () => undefined
+    const done = new Promise((resolve) => (finish = resolve))
+    for (let index = 0; index < 20; index++) void holder.cluster.lock(`lock ${index}`, () => done)
+    await world.advance(3_000)
+    if (ending === 'the process exits') await holder.exit()
+    else finish()
+    await world.advance(1_000)
+    expect(released).toBe(20)
+    expect(emitWarning).not.toHaveBeenCalled()
+  },
+)

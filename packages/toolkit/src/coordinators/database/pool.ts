@@ -1,4 +1,5 @@
 import { backoff, realTimers, systemClock } from '@hearsay/memberlist/internal'
+import { sharedController } from '../../common/shared-signal.ts'
 import { Condition } from '../../common/timing.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { refusalPauseMs } from '../circuit-breaker.ts'
@@ -84,7 +85,7 @@ export class Pool<Connection extends PooledConnection> {
   private readonly server: CurrentServer
   private readonly warn: (text: string) => void
   private readonly answers = new Condition(systemClock)
-  private readonly closing = new AbortController()
+  private readonly closing = sharedController()
   private readonly all = new Set<Connection>()
   /** The idle connections. The most recently used is at the end. */
   private readonly idle: Connection[] = []

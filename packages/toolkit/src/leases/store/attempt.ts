@@ -1,3 +1,4 @@
+import { sharedController } from '../../common/shared-signal.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
 /**
@@ -25,7 +26,8 @@ export function attempt<Result>(
   call: (signal: AbortSignal) => Promise<Result>,
   limitMs = ATTEMPT_MS,
 ): Promise<Result> {
-  const controller = new AbortController()
+  // A store may listen to the signal once for each lease of a batch.
+  const controller = sharedController()
   return new Promise((resolve, reject) => {
     const calling = call(controller.signal)
     let dueAt = clock.now() + limitMs
