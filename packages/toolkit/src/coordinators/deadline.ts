@@ -1,6 +1,6 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 
-const CALL_TIMEOUT_MS = 10_000
+export const CALL_TIMEOUT_MS = 10_000
 /**
  * Timeouts are counted in steps of this length, so a blocked event loop uses up at most one step.
  */
@@ -10,6 +10,14 @@ export class NoAnswerError extends Error {
   constructor() {
     super('there was no answer in time')
   }
+}
+
+/**
+ * After a call has timed out, a connection counts as dead if it has been silent since the returned
+ * time. That is the middle of the call, because replies may still have arrived just after its start.
+ */
+export function silentSince(calledAt: number, timedOutAt: number): number {
+  return (calledAt + timedOutAt) / 2
 }
 
 /**

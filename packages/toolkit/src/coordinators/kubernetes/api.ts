@@ -1,12 +1,11 @@
-import type { IncomingMessage } from 'node:http'
-import { Agent, request } from 'node:https'
-import { text } from 'node:stream/consumers'
-import { checkServerIdentity, systemClock } from '@hearsay/memberlist/internal'
+import { systemClock } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
+import { ATTEMPT_MS } from '../../leases/store/attempt.ts'
 import { CircuitBreaker } from '../circuit-breaker.ts'
 import { withDeadline } from '../deadline.ts'
 import { failureOf, isCertificateError, SetupError } from '../engine.ts'
 import type { Access } from './access.ts'
+import { Connections, type Reply } from './connections.ts'
 import { ServerClock } from './server-clock.ts'
 
 export interface Caller {
@@ -34,7 +33,6 @@ const GONE = 410
 const TOO_MANY_REQUESTS = 429
 const PAGE_ITEMS = 250
 const MAX_ATTEMPTS = 3
-const AGENT = { keepAlive: true, maxSockets: 8, timeout: 30_000, checkServerIdentity }
 
 /** A client for the few calls of the Kubernetes API that hearsay makes. */
 export class Api {
@@ -44,8 +42,9 @@ export class Api {
   readonly server: string
   private readonly access: Access
   private readonly breaker: CircuitBreaker
-  private readonly general = new Agent(AGENT)
-  private readonly renewals = new Agent(AGENT)
+  private readonly general = new Connections(ATTEMPT_MS)
+  /** A renewal of a short lease cannot wait for the connections of its previous attempt. */
+  private readonly renewals = new Connections(0)
 
   constructor(access: Access, warn: (text: string) => void) {
     this.breaker = new CircuitBreaker({
@@ -97,16 +96,14 @@ export class Api {
   }
 
   close(): void {
-    this.general.destroy()
-    this.renewals.destroy()
+    this.general.close()
+    this.renewals.close()
   }
 
   private async send(call: Call): Promise<unknown> {
     for (let attempt = 1; ; attempt++) {
       const sentAt = systemClock.now()
-      const response = await this.exchange(call)
-      const { statusCode: status = 0, headers } = response
-      const body = await text(response)
+      const { status, headers, body } = await this.exchange(call)
       if (status < 300 || call.tolerated?.includes(status)) {
         const date = Date.parse(headers.date ?? '')
         if (Number.isNaN(date)) throw unavailable('its answer has no Date header')
@@ -120,7 +117,7 @@ export class Api {
     }
   }
 
-  private exchange(call: Call): Promise<IncomingMessage> {
+  private exchange(call: Call): Promise<Reply> {
     const { method, path, signal } = call
     const { token, ca } = this.access.credentials()
     const body = JSON.stringify(call.body) ?? ''
@@ -131,12 +128,8 @@ export class Api {
       'content-length': Buffer.byteLength(body),
       'user-agent': 'hearsay',
     }
-    const agent = call.isRenewal ? this.renewals : this.general
-    return new Promise((resolve, reject) => {
-      request(this.access.url + path, { method, headers, agent, ca, signal }, resolve)
-        .on('error', reject)
-        .end(body)
-    })
+    const connections = call.isRenewal ? this.renewals : this.general
+    return connections.exchange(this.access.url + path, { method, headers, ca }, body, signal)
   }
 }
 

@@ -1,0 +1,76 @@
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { Agent, type RequestOptions, request } from 'node:https'
+import type { Socket } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { checkServerIdentity, systemClock } from '@hearsay/memberlist/internal'
+import { silentSince } from '../deadline.ts'
+
+const AGENT = { keepAlive: true, maxSockets: 8, timeout: 30_000, checkServerIdentity }
+
+export interface Reply {
+  readonly status: number
+  readonly headers: IncomingHttpHeaders
+  readonly body: string
+}
+
+/** A pool of connections to the API server, which leaves dead connections behind after a timeout. */
+export class Connections {
+  private readonly agent = new Agent(AGENT)
+  private readonly answeredAt = new WeakMap<Socket, number>()
+  private readonly patienceMs: number
+
+  /** @param patienceMs the minimum time that a connection gets for a reply before it is closed */
+  constructor(patienceMs: number) {
+    this.patienceMs = patienceMs
+  }
+
+  /** Sends a request, and reads the whole reply. `signal` must not have aborted yet. */
+  async exchange(
+    url: string,
+    options: RequestOptions,
+    body: string,
+    signal: AbortSignal,
+  ): Promise<Reply> {
+    const calledAt = systemClock.now()
+    const outgoing = request(url, { ...options, agent: this.agent })
+    let sentAt = Number.NEGATIVE_INFINITY
+    let cancelTimer = (): void => undefined
+    const giveUp = (): void => {
+      const now = systemClock.now()
+      this.closeIdle(silentSince(calledAt, now))
+      // Ending a request closes its connection. So the time in the queue does not count, or a
+      // backlog of requests would close one healthy connection after another.
+      const leftMs = sentAt + Math.max(now - calledAt, this.patienceMs) - now
+      if (leftMs <= 0) outgoing.destroy()
+      else cancelTimer = systemClock.after(leftMs, () => outgoing.destroy())
+      outgoing.socket?.unref()
+    }
+    outgoing.once('socket', () => (sentAt = systemClock.now()))
+    signal.addEventListener('abort', giveUp)
+    try {
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        outgoing.on('response', resolve).on('error', reject).end(body)
+      })
+      const { statusCode: status = 0, headers, socket } = response
+      this.answeredAt.set(socket, systemClock.now())
+      return { status, headers, body: await text(response) }
+    } finally {
+      signal.removeEventListener('abort', giveUp)
+      cancelTimer()
+    }
+  }
+
+  close(): void {
+    this.agent.destroy()
+  }
+
+  /**
+   * Closes the idle connections that have not answered since `since`. If a firewall has forgotten
+   * them, each would cost another attempt its whole timeout.
+   */
+  private closeIdle(since: number): void {
+    for (const socket of Object.values(this.agent.freeSockets).flatMap((each) => each ?? [])) {
+      if ((this.answeredAt.get(socket) ?? since) <= since) socket.destroy()
+    }
+  }
+}
