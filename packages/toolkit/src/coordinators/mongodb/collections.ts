@@ -41,16 +41,19 @@ export function after(ms: number): object {
   return { $add: ['$$NOW', Math.ceil(ms)] }
 }
 
+export function collectionsOf(db: Db): Collections {
+  const entries = NAMES.map((name) => [name, db.collection(`hearsay_${name}`)])
+  return { ...Object.fromEntries(entries), db } as Collections
+}
+
 /**
  * Checks the user's privileges with a trial write to each collection. The write also creates the
  * collection if it is missing.
  */
 export async function prepareCollections(
-  db: Db,
+  collections: Collections,
   warn: (text: string) => void,
-): Promise<Collections> {
-  const entries = NAMES.map((name) => [name, db.collection(`hearsay_${name}`)])
-  const collections = { ...Object.fromEntries(entries), db } as Collections
+): Promise<void> {
   try {
     for (const name of NAMES) {
       const trial = { _id: 'trial' }
@@ -62,11 +65,10 @@ export async function prepareCollections(
     if (!UNAUTHORIZED.test(failureOf(error).code)) throw error
     const names = NAMES.map((name) => `hearsay_${name}`).join(', ')
     throw new SetupError(
-      `MongoDB does not let this user use hearsay's collections in the database ${db.databaseName}. Log in with the role readWrite there, or with the actions find, insert, update and remove on ${names}.`,
+      `MongoDB does not let this user use hearsay's collections in the database ${collections.db.databaseName}. Log in with the role readWrite there, or with the actions find, insert, update and remove on ${names}.`,
     )
   }
   await indexClaims(collections, warn)
-  return collections
 }
 
 /**

@@ -1,14 +1,20 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 import type { MongoClient, MongoClientOptions } from 'mongodb'
 import type { HearsayError } from '../../common/errors.ts'
-import { Semaphore } from '../../leases/store/semaphore.ts'
 import { CircuitBreaker } from '../circuit-breaker.ts'
 import { CurrentServer } from '../database/current-server.ts'
 import { type Explainer, explained, onceEach, wrongSettings } from '../database/errors.ts'
 import { MAX_CONNECTIONS } from '../database/pool.ts'
 import { NoAnswerError, withDeadline } from '../deadline.ts'
 import { failureOf } from '../engine.ts'
-import { type Collections, DUPLICATE_KEY, LIMITED, prepareCollections } from './collections.ts'
+import { ClientKeeper, type Closable } from './client-keeper.ts'
+import {
+  type Collections,
+  collectionsOf,
+  DUPLICATE_KEY,
+  LIMITED,
+  prepareCollections,
+} from './collections.ts'
 import { followServer, keepInBackground } from './driver-internals.ts'
 import type { Target } from './url.ts'
 
@@ -70,45 +76,46 @@ function isHarmless(error: unknown): boolean {
   return /^(?!18$|8000$)\d+$/.test(failureOf(error).code)
 }
 
+/** The driver's client holds the password, so closures hide it from `inspect` and error reporters. */
+interface Client extends Closable {
+  collections(): Collections
+}
+
 /** hearsay's own client. The driver pools the connections and follows the primary. */
 export class Database {
   readonly name: string
   readonly server = new CurrentServer()
   private readonly breaker: CircuitBreaker
-  /** The client holds the password, so closures hide it from `inspect` and error reporters. */
-  private readonly open: () => Promise<Collections>
-  private readonly closeClient: () => Promise<void> | undefined
-  private readonly closing = new AbortController()
-  /** Limits non-urgent work, so that one connection stays free for renewals. */
-  private readonly ordinary = new Semaphore(MAX_CONNECTIONS - 1)
+  private readonly keeper: ClientKeeper<Client>
 
   constructor(driver: Driver, target: Target, warn: (text: string) => void) {
     const warnOnce = onceEach(warn)
-    let client: MongoClient | undefined
-    let opening: Promise<Collections> | undefined
-    const open = async (): Promise<Collections> => {
+    let isPrepared = false
+    const create = (): Client => {
       const own = createClient(driver, target)
-      client = own
+      const collections = collectionsOf(own.db(target.database, DATABASE_OPTIONS))
       followServer(own, this.server)
-      try {
+      const open = async (): Promise<void> => {
         await own.connect()
-        this.closing.signal.throwIfAborted()
-        return await prepareCollections(own.db(target.database, DATABASE_OPTIONS), warnOnce)
-      } catch (error) {
-        opening = undefined
-        own.close().catch(() => undefined)
-        throw error
+        this.keeper.checkOpen()
+        // A replacement skips the preparation, because a renewal may be waiting for it.
+        if (isPrepared) await collections.db.command({ ping: 1 })
+        else await prepareCollections(collections, warnOnce)
+        isPrepared = true
+      }
+      return {
+        open,
+        collections: () => collections,
+        close: () => own.close().catch(() => undefined),
       }
     }
     this.name = target.database
     this.breaker = new CircuitBreaker({ clock: systemClock, explain, isHarmless, warn })
-    this.open = () => (opening ??= open())
-    this.closeClient = () => client?.close()
+    this.keeper = new ClientKeeper({ clock: systemClock, create, isReply: isHarmless })
   }
 
   /**
-   * Runs work on the database. If the caller gives up, the work still counts against the connection
-   * limit until the server has ended it.
+   * Runs work on the database.
    * @param isUrgent true for calls such as renewals, which must not wait behind a burst of claims
    */
   run<Result>(
@@ -116,50 +123,32 @@ export class Database {
     signal: AbortSignal,
     isUrgent = false,
   ): Promise<Result> {
-    const send = async (limited: AbortSignal): Promise<Result> => {
-      this.closing.signal.throwIfAborted()
-      if (!isUrgent && !this.ordinary.tryEnter()) {
-        await new Promise<void>((resolve) => {
-          const admit = (): boolean => {
-            resolve()
-            return true
-          }
-          limited.addEventListener('abort', this.ordinary.queue(admit, false))
-        })
-      }
-      try {
-        return await this.send(work, limited)
-      } finally {
-        if (!isUrgent) this.ordinary.leave()
-      }
-    }
+    const send = (limited: AbortSignal): Promise<Result> =>
+      this.keeper.run((client) => this.send(work, client, limited), limited, isUrgent)
     return this.breaker.run(() => withDeadline(signal, send), signal, isUrgent)
   }
 
   /** Closes the client. It waits only briefly for an unreachable database. */
   async close(): Promise<void> {
-    this.closing.abort(new Error('the connection was closed'))
-    const close = async (): Promise<void> => await this.closeClient()
+    const close = (): Promise<void> => this.keeper.close()
     await withDeadline(new AbortController().signal, close, CLOSE_MS).catch(() => undefined)
   }
 
   private async send<Result>(
     work: (collections: Collections) => Promise<Result>,
+    client: Client,
     signal: AbortSignal,
   ): Promise<Result> {
     for (let attempt = 1; ; attempt++) {
-      // Stop if we have closed the client, because the driver would reconnect it for the next
-      // operation.
-      this.closing.signal.throwIfAborted()
-      const collections = await this.open()
-      signal.throwIfAborted()
       try {
-        return await work(collections)
+        return await work(client.collections())
       } catch (error) {
         // Retry after a duplicate key. When two upserts create the same document at once, one of
         // them fails.
         if (attempt === MAX_ATTEMPTS || failureOf(error).code !== DUPLICATE_KEY) throw error
       }
+      this.keeper.checkOpen()
+      signal.throwIfAborted()
     }
   }
 }
