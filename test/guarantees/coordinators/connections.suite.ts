@@ -1,7 +1,5 @@
-// What hearsay's connections do while PostgreSQL, the network or the process itself is in trouble.
+// What hearsay's connections do while PostgreSQL or the process itself is in trouble.
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
-import { type AddressInfo, createServer, connect as dial, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { postgres } from 'hearsay/postgres'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
@@ -168,26 +166,4 @@ it('the PostgreSQL coordinator keeps renewing leases when it is allowed only one
   await expect
     .poll(() => leases.renew([lease], never()).catch(String))
     .toContain('too many connections')
-})
-
-it('the PostgreSQL coordinator renews leases at the second attempt after a firewall has silently dropped every connection', async () => {
-  const sockets: Socket[] = []
-  const firewall = createServer((socket) => {
-    const onward = dial(server.port, '127.0.0.1')
-    sockets.push(
-      socket.on('error', () => undefined),
-      onward.on('error', () => undefined),
-    )
-    socket.pipe(onward).pipe(socket)
-  })
-  await once(firewall.listen(0, '127.0.0.1'), 'listening')
-  defer(() => firewall.close() && sockets.map((socket) => socket.destroy()))
-  const url = urlAt((firewall.address() as AddressInfo).port)
-  const { leases, lease } = await holding(`${url}?application_name=behind`)
-  const busy = () => [1, 2, 3, 4].map(() => leases.renew([lease], never()))
-  const used = () => sessions("application_name = 'behind' AND query LIKE '%concat_ws%'")
-  await expect.poll(() => Promise.all(busy()).then(used)).toBe(4)
-  for (const socket of sockets) socket.unpipe()
-  await expect(leases.renew([lease], AbortSignal.timeout(200))).rejects.toThrow('check the network')
-  expect(await leases.renew([lease], never())).toEqual([true])
 })

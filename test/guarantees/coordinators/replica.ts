@@ -73,8 +73,8 @@ export const health = () => cluster.health()
 export const claim = (name: string, timeoutMs = 60_000) =>
   cluster.claim(name, { ttlMs: 600_000, timeoutMs })
 export const cron = (key: string) => cronCoordinator.shouldRun(key, 600_000)
-export const lock = (timeoutMs: number) =>
-  cluster.lock('lock', () => 'ran', { timeoutMs }).catch(String)
+export const lock = (timeoutMs: number, name = 'lock') =>
+  cluster.lock(name, () => 'ran', { timeoutMs }).catch(String)
 export const running = () => [...singletons]
 export const increment = (url: string, isFenced: boolean) => void keepIncrementing(url, isFenced)
 export const proceed = () => resume()
