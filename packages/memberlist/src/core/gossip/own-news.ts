@@ -49,7 +49,6 @@ export class OwnNews {
     const { hasLivePeers, rounds } = this.core
     if (this.hasJoined || !hasLivePeers) return
     this.hasJoined = true
-    if (!rounds.areEnabled) return
     this.seed = seed
     rounds.request(JOIN_DELAY_MS)
   }
