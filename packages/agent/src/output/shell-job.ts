@@ -23,20 +23,20 @@ export function isPartOfScript(): boolean {
   return first !== own && !isLauncher(first.command, process.argv.slice(2))
 }
 
-const shell = /(^|[ /])(a|ba|da|k|z|t?c|fi)?sh /
-const hearsay = /[ /]@?hearsay(\/cli|\.js)?(@\S+)?$/
+const launcher = /(\S*node )?(\S*\/)?(npm|pnp[mx]|yarn|bunx?|sudo|doas)(-[\d.]+)?(\.[cm]?js)?/
+const option = /(-u|--filter) \S+|-\S+|\w+=\S*|exec|dlx|run|x|node/
+const hearsay = /(\S*\/)?@?hearsay(\/cli|\.js)?(@\S+)?/
+const launch = new RegExp(`^${launcher.source}( (${option.source}))* ${hearsay.source}$`)
 
 /**
  * Whether a command line only starts `hearsay` with these arguments, as `pnpm hearsay keys use ID`
- * and `sudo hearsay keys use ID` do. A line with a shell or with several commands is a script.
+ * and `sudo hearsay keys use ID` do. Any other program may be a script that nobody watches.
  */
 export function isLauncher(command: string, words: readonly string[]): boolean {
   // npm rewrites its command line, and may leave arguments out.
   if (/^npm exec @?hearsay/.test(command)) return true
   const ending = ` ${words.join(' ')}`.replaceAll(/\s+/g, ' ').trimEnd()
-  if (!command.endsWith(ending)) return false
-  const start = command.slice(0, -ending.length)
-  return hearsay.test(start) && !shell.test(start) && !/[;&|]/.test(start)
+  return command.endsWith(ending) && launch.test(command.slice(0, -ending.length))
 }
 
 /** Returns the oldest ancestor in the same job, or the process itself. */
