@@ -394,6 +394,11 @@ test.each([
   expect([exitCode, stderr.includes('is plain text')]).toEqual([0, isWarned])
 })
 
+test('The advice to compress a backup uses no pipe, which would hide a failed export', async () => {
+  const { ask, file } = await agentWith(['a'])
+  expect((await ask(['kv', 'export', `${file}.gz`])).stderr).toContain('then run gzip on that file')
+})
+
 test.each([
   ['export', ['--prefix', 'x'], true],
   ['export', ['--prefix', 'a'], false],

@@ -95,7 +95,7 @@ export const kvExport = clientCommand({
       output.narrate(`Warning: no key begins with "${values.prefix}", so the export is empty.`)
     if (compressedName.test(file)) {
       output.narrate(
-        `Warning: ${file} is plain text, despite its name. To compress a backup, pipe \`hearsay kv export\` through gzip.`,
+        `Warning: ${file} is plain text, despite its name. To compress a backup, export it under a plain name, and then run gzip on that file.`,
       )
     }
     const summary = `Exported ${totalsText(totals)}.`
