@@ -86,10 +86,20 @@ test.each([
       expect(verdicts).toMatchObject([{ why: expect.stringContaining(keyId(readKey(NEW))) }])
       return verdicts[0].steps[0].command
     })
-    await run(command.split(' ').slice(1))
+    expect((await run(command.split(' ').slice(1))).stderr).toBe('')
     await eventually(async () => expect(await seed.get('/v1/kv/own')).toBe(42))
   },
 )
+
+test('An agent that has members says how to switch back from the given key', async () => {
+  const data = disk()
+  await (await agent('--key', NEW, ...data)).stop()
+  const seed = await agent('--key', NEW)
+  const { command, get } = await agent('--key', OLD, '--join', seed.gossip, ...data)
+  await eventually(async () => expect((await get('/v1/keys?members')).members).toHaveLength(1))
+  const { stderr } = await command('keys', 'use', keyId(readKey(OLD)))
+  expect(stderr).toContain(`go back with \`hearsay keys use ${keyId(readKey(NEW))}`)
+})
 
 test('The id of the given key is refused again once that key has been used and removed', async () => {
   const data = disk()

@@ -105,7 +105,7 @@ export function readSavedKeys(
 export class Keys {
   readonly keyring: Keyring | undefined
   readonly save: (keys: readonly Uint8Array[]) => void
-  /** A given key that the saved keys override. `add` accepts its id until the key has encrypted. */
+  /** A given key that the saved keys override. `add` accepts its id until it is used or removed. */
   private unused: Uint8Array | undefined
 
   constructor(
@@ -160,6 +160,7 @@ export class Keys {
         },
       )
     }
+    if (keyId(key) === this.unusedId) this.unused = undefined
     keyring.remove(key)
     this.saveOrThrow(keyring.keys)
   }

@@ -56,9 +56,12 @@ export function operatorRoutes(
       answer,
       handle: ({ json }) => {
         const before = agent.keys.list(false).keys
+        const { unusedId } = agent.keys
         agent.keys.add(json.key, json.primary ?? false)
         const { keys } = agent.keys.list(false)
         if (before.some(({ id }) => id === keys[0].id)) return { keys }
+        // A lone agent that switches to its given key follows doctor's advice, and loses nobody.
+        if (keys[0].id === unusedId && list.members.length === 1) return { keys }
         const warning = `Key ${keys[0].id} had not been added here, and now encrypts. This agent is cut off from every member that lacks it. Run \`hearsay keys add\` on those, or go back with \`hearsay keys use ${before[0].id}\`.`
         logCutOff(warning)
         return { keys, warning }
