@@ -28,7 +28,7 @@ test('A given key that was removed cannot be brought back by its id', () => {
   const [current, retired] = [1, 2].map((byte) => new Uint8Array(32).fill(byte))
   const keys = new Keys(new Keyring([current, retired]), () => {}, retired)
   keys.remove(keyId(retired))
-  expect(() => keys.add(keyId(retired), false)).toThrow(/No key here has the id/)
+  expect(() => keys.add(keyId(retired), true)).toThrow(/No key here has the id/)
 })
 
 test('A given key stays available by its id when another key is removed', () => {
@@ -36,4 +36,10 @@ test('A given key stays available by its id when another key is removed', () => 
   const keys = new Keys(new Keyring([current, other]), () => {}, given)
   keys.remove(keyId(other))
   expect(keys.unusedId).toBe(keyId(given))
+})
+
+test('`keys add` refuses the id of a given key, which may be a retired one', () => {
+  const [current, retired] = [1, 2].map((byte) => new Uint8Array(32).fill(byte))
+  const keys = new Keys(new Keyring([current]), () => {}, retired)
+  expect(() => keys.add(keyId(retired), false)).toThrow(/No key here has the id/)
 })

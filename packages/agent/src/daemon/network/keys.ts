@@ -105,7 +105,7 @@ export function readSavedKeys(
 export class Keys {
   readonly keyring: Keyring | undefined
   readonly save: (keys: readonly Uint8Array[]) => void
-  /** A given key that the saved keys override. `add` accepts its id until it is used or removed. */
+  /** A given key that the saved keys override. Until it is used or removed, `use` takes its id. */
   private unused: Uint8Array | undefined
 
   constructor(
@@ -138,7 +138,7 @@ export class Keys {
 
   add(text: string, primary: boolean): void {
     const keyring = this.required()
-    const given = text === this.unusedId ? this.unused : undefined
+    const given = primary && text === this.unusedId ? this.unused : undefined
     const key = given ?? this.find(keyring, text) ?? read(text)
     keyring.add(key)
     if (primary && keyId(key) === this.unusedId) this.unused = undefined
