@@ -318,6 +318,32 @@ describe('presence keys that are tracked on demand', () => {
     expect(notices()).toBe(0)
   })
 
+  it('cause no more notices to an unresponsive process after it has restarted many times', {
+    tags: 'slow',
+  }, async () => {
+    await using world = new Deployment(1)
+    const [tracker, silent] = [await world.join(), await world.join()]
+    tracker.cluster.presence('lobby', onDemand).track('ann', 0)
+    silent.node.requests.handle(
+      NOTICE,
+      () => true,
+      () => new Promise(() => undefined),
+    )
+    const requests = vi.spyOn(tracker.node.requests, 'transfer')
+    async function noticesAfter(restarts: number) {
+      for (let done = 0; done < restarts; done++) {
+        tracker.node.membership.restarted(silent.name)
+        await world.advance(500)
+      }
+      requests.mockClear()
+      await world.advance(15_000)
+      return requests.mock.calls.filter(([, handler]) => handler === NOTICE).length
+    }
+    const afterOne = await noticesAfter(1)
+    expect(afterOne).toBeGreaterThan(0)
+    expect(await noticesAfter(10)).toBe(afterOne)
+  })
+
   it('are missing after ready() if their process is blocked, which causes one warning', {
     tags: 'slow',
   }, async () => {

@@ -1,6 +1,7 @@
 import { HearsayError } from '../../common/errors.ts'
 import { sleep } from '../../common/timing.ts'
 import type { ClusterNode } from '../node.ts'
+import type { Member } from './membership.ts'
 
 const RETRY_MS = 1_000
 
@@ -20,9 +21,14 @@ export function noticeAtJoin(
   isNeeded: () => boolean,
 ): void {
   const { clock, membership, requests } = node
+  // A member may go and return between two attempts. Only the loop of its latest join may go on,
+  // or a member that never answers would get one more loop with each restart.
+  const latest = new Map<string, Member>()
+  membership.absent.add((name) => latest.delete(name))
   membership.on('join', async ({ member }) => {
-    const isPeer = (): boolean => membership.peers.some(({ name }) => name === member.name)
-    while (isNeeded() && !node.isClosed && isPeer()) {
+    if (!membership.peers.some(({ name }) => name === member.name)) return
+    latest.set(member.name, member)
+    while (isNeeded() && !node.isClosed && latest.get(member.name) === member) {
       const hasAnswered = await requests.transfer(member.name, handler, data).then(
         () => true,
         // An agent has links, but none of the features' handlers.
