@@ -244,34 +244,36 @@ describe('ReplyOrder', () => {
   })
 
   it.each([
-    ['an overload', 100_000, 500],
-    ['its timeout', 100, 0],
-  ])('takes earlier replies along at %s', async (_, timeoutMs, backlogMs) => {
-    const { queue, seen, arrive, request } = setUp()
-    const first = request('first')
-    arrive('request')
-    vi.advanceTimersByTime(backlogMs)
-    const second = request('second', timeoutMs)
-    vi.advanceTimersByTime(100)
-    first(value)
-    second(value)
-    await queue.passed()
-    expect(seen).toEqual(['first', 'second', 'request'])
-  })
+    ['an overload', 100_000, 500, ['request', 'first', 'second']],
+    ['its timeout', 100, 0, ['second', 'request', 'first']],
+  ])(
+    'leaves an earlier reply behind its requests at %s',
+    async (_, timeoutMs, backlogMs, order) => {
+      const { queue, seen, arrive, request } = setUp()
+      const first = request('first')
+      arrive('request')
+      vi.advanceTimersByTime(backlogMs)
+      const second = request('second', timeoutMs)
+      vi.advanceTimersByTime(100)
+      first(value)
+      second(value)
+      await queue.passed()
+      expect(seen).toEqual(order)
+    },
+  )
 
-  it('lets the caller of a reply that was taken along continue before a full queue runs', async () => {
-    const { queue, order, seen, arrive, request } = setUp()
+  it('lets the caller of a reply that has stopped waiting continue before a full queue runs', async () => {
+    const { queue, order, seen, arrive } = setUp()
     times(2, () => arrive('request'))
+    await turn()
     order.inOrder(
       'a',
-      100_000,
+      0,
       () =>
         void Promise.resolve()
           .then()
           .then(() => seen.push('caller')),
     )(value)
-    await turn()
-    request('reply', 0)(value)
     arrive('message')
     queue.add(() => false, 16 * 1024 * 1024)
     await queue.passed()

@@ -66,28 +66,28 @@ describe('order', () => {
       (reply) => isAtLimit(reply, reply.resolved),
     ))
 
-  it('a reply passes a request only if it, or a later reply on its link, has to', () =>
+  it('a reply passes a request only at its own limits, or at an overload', () =>
     forAll(
       ({ replies }) => replies.filter((reply) => waitingAt(reply.calls, reply.resolved).length),
-      (reply) => [reply, ...reply.later].some((each) => passesRequests(each, reply.resolved)),
+      (reply) => passesRequests(reply, reply.resolved),
     ))
 
-  it('a reply passes an earlier reply only at a limit, while that one waits for a message', () =>
+  it('a reply passes an earlier reply only at its timeout, its signal or the limit on memory', () =>
     forAll(
       ({ replies }) => replies.flatMap((reply) => reply.later.map((later) => [reply, later])),
       ([reply, later]) =>
-        isBefore(reply.resolved, later.resolved) ||
-        (isAtLimit(later, later.resolved) &&
-          reply.messages.some(({ started }) => started.step >= later.resolved.step)),
+        isBefore(reply.resolved, later.resolved) || isAtLimit(later, later.resolved),
     ))
 
   it('a reply waits no longer than it must', () =>
     forAll(
       ({ turns, replies }) =>
         turns.flatMap((turn) => heldAt(replies, turn.timersRan).map((reply) => [turn, reply])),
-      ([{ began, timersRan }, reply]) => {
+      ([{ began, timersRan }, reply], { replies }) => {
         const awaited = began.ms >= reply.overloadMs ? reply.messages : reply.calls
-        return !isCutShort(reply, began) && waitingAt(awaited, timersRan).length > 0
+        const isBehindReply = heldAt(replies, timersRan).some(({ later }) => later.includes(reply))
+        const mustWait = isBehindReply || waitingAt(awaited, timersRan).length > 0
+        return !isCutShort(reply, began) && mustWait
       },
     ))
 

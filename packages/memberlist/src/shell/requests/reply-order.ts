@@ -37,7 +37,7 @@ interface Reply {
  *
  * If we sent our request during a backlog, its reply waits for the peer's requests only until that
  * backlog is `OVERLOAD_MS` old. Otherwise, a handler that calls its caller would wait for the whole
- * backlog, and its own caller would time out.
+ * backlog, and its own caller would time out. Such a reply still stays behind the earlier replies.
  */
 export class ReplyOrder {
   private readonly callbacks: CallbackQueue
@@ -121,14 +121,14 @@ function release({ replies, lastStarted }: Peer): void {
 }
 
 /**
- * Applies the limits that a reply has reached at that time. A reply that stops waiting for requests
- * takes the earlier replies along, but not past a message, which their callers may rely on.
+ * Applies the limits that a reply has reached at that time. They do not shorten the waits of earlier
+ * replies, whose callers may rely on the calls that those wait for.
  */
 function expire(peer: Peer, place: Place<Reply>, time: number): void {
   const { deadline, overloadAt, end } = place.item
-  if (time < Math.min(deadline, overloadAt)) return
-  let each: Place<Reply> | undefined = place
-  for (; each && !each.item.passesRequests; each = each.previous) each.item.passesRequests = true
+  if (time >= Math.min(deadline, overloadAt)) place.item.passesRequests = true
   release(peer)
-  if (time >= deadline && peer.replies.remove(place)) end()
+  if (time < deadline || !peer.replies.remove(place)) return
+  end()
+  release(peer)
 }
