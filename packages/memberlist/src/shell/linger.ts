@@ -5,7 +5,7 @@ import type { MemberlistNode } from './node.ts'
 const QUIET_MS = 25
 /** An `ask` may have no timeout, a listener may hang, and a peer may never stop sending. */
 const MAX_PERIODS = 10
-/** A period ends after this much real time, even if a test's fake timers stand still. */
+/** If a test's fake timers stand still for this much real time, the wait ends. */
 const REAL_LIMIT_MS = 250
 
 /**
@@ -13,25 +13,29 @@ const REAL_LIMIT_MS = 250
  * period includes the goodbye. A blocked event loop uses up only one period.
  */
 export async function linger(
-  { clock, unfinished: { activity } }: MemberlistNode,
+  { clock, transport, unfinished: { activity } }: MemberlistNode,
   goodbye: Promise<void>,
   deadline: number,
 ): Promise<void> {
+  // Fake timers neither speed up nor stop the peers behind real sockets.
+  const timers = clock === globalClock && !transport.isDeterministic ? systemClock : clock
   for (let period = 0; period < MAX_PERIODS; period++) {
     const { finished } = activity
-    await Promise.all([goodbye, pause(clock, Math.min(QUIET_MS, deadline - clock.now()))])
+    const delayMs = Math.min(QUIET_MS, deadline - clock.now())
+    const [hasPassed] = await Promise.all([pause(timers, delayMs), goodbye])
     const isQuiet = activity.running === 0 && activity.finished === finished
-    if (isQuiet || clock.now() >= deadline) return
+    if (isQuiet || !hasPassed || clock.now() >= deadline) return
   }
 }
 
-function pause(clock: Clock, delayMs: number): Promise<void> {
+/** Resolves with whether the delay has passed on that clock. */
+function pause(clock: Clock, delayMs: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const end = (): void => {
+    const end = (hasPassed: boolean) => (): void => {
       for (const cancel of timers) cancel()
-      resolve()
+      resolve(hasPassed)
     }
-    const timers = [clock.after(delayMs, end, true)]
-    if (clock === globalClock) timers.push(systemClock.after(REAL_LIMIT_MS, end, true))
+    const timers = [clock.after(delayMs, end(true), true)]
+    if (clock === globalClock) timers.push(systemClock.after(REAL_LIMIT_MS, end(false), true))
   })
 }

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../src/clock.ts'
+import { Memberlist } from '../../src/index.ts'
 import { encodeUserStream } from '../../src/wire/user.ts'
 import { bytes, text } from './bytes.ts'
 import { settle, VirtualCluster } from './virtual-cluster.ts'
@@ -212,6 +213,25 @@ describe('a member that closes', () => {
     vi.advanceTimersByTime(1_000)
     await realMsOf(closed)
     expect(vi.getTimerCount()).toBe(0)
+  })
+
+  it('ends after 250 ms of real time if fake timers stand still and a listener never ends', async () => {
+    const { cluster, list, send } = await sixMembers()
+    list.on('message', () => new Promise(() => {}))
+    await cluster.finish(send('job'))
+    const closed = list.close()
+    expect(await realMsOf(closed)).toBe(250)
+  })
+
+  it('counts real time on real sockets, however far fake timers advance', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+    onTestFinished(() => vi.useRealTimers())
+    const list = await Memberlist.create({ bind: { host: '127.0.0.1', port: 0 } })
+    onTestFinished(() => list.shutdown())
+    list.node.unfinished.activity.running++
+    const left = list.leave()
+    await vi.advanceTimersByTimeAsync(1_000)
+    expect(await realMsOf(left)).toBe(250)
   })
 
   it("sets no real timer on a simulation's clock", async () => {
