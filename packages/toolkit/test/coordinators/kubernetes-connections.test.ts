@@ -24,12 +24,14 @@ async function poolOf(size: number, patienceMs = 0) {
   server.on('secureConnection', (socket) => numbers.set(socket, numbers.size + 1))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const url = `https://127.0.0.1:${server.address().port}`
-  /** Resolves when the server has the request, with the number of its connection. */
-  const send = async () => {
-    const caller = new AbortController()
-    const reply = pool
-      .exchange(url, { ca: cert, servername: CERTIFIED_NAME }, '', caller.signal)
+  const exchange = (signal: AbortSignal, method = 'GET') =>
+    pool
+      .exchange(url, { method, ca: cert, servername: CERTIFIED_NAME }, '', signal)
       .catch(() => 'closed')
+  /** Resolves when the server has the request, with the number of its connection. */
+  const send = async (method?: string) => {
+    const caller = new AbortController()
+    const reply = exchange(caller.signal, method)
     const [{ socket }, response] = await once(server, 'request')
     const answer = async () => {
       response.end('answer')
@@ -46,7 +48,7 @@ async function poolOf(size: number, patienceMs = 0) {
     return requests
   }
   for (const { answer } of await sendMany(size)) await answer()
-  return { send, sendMany }
+  return { exchange, send, sendMany }
 }
 
 describe('after a request to Kubernetes has timed out, the connection pool', () => {
@@ -80,6 +82,32 @@ describe('after a request to Kubernetes has timed out, the connection pool', () 
     slow.giveUp()
     vi.advanceTimersByTime(delayMs - 250)
     expect(await slow.answer()).toBe(outcome)
+  })
+
+  it.each(['POST', 'PUT', 'DELETE'])('ends a %s at once, despite its patience', async (method) => {
+    const { send } = await poolOf(1, 3_000)
+    const write = await send(method)
+    write.giveUp()
+    expect(await write.answer()).toBe('closed')
+  })
+
+  it('ends a read at once if it is still connecting', async () => {
+    const { exchange } = await poolOf(0, 3_000)
+    const caller = new AbortController()
+    const reply = exchange(caller.signal)
+    await new Promise((resolve) => process.nextTick(resolve))
+    caller.abort()
+    expect(await reply).toBe('closed')
+  })
+
+  it('has patience with only six reads at a time', async () => {
+    const { sendMany } = await poolOf(0, 3_000)
+    for (let round = 0; round < 2; round++) {
+      const reads = await sendMany(8)
+      for (const { giveUp } of reads) giveUp()
+      const outcomes = await Promise.all(reads.map(({ answer }) => answer()))
+      expect(outcomes).toEqual([...Array(6).fill('answer'), 'closed', 'closed'])
+    }
   })
 
   it.each([

@@ -1,4 +1,4 @@
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, type RequestOptions, request } from 'node:https'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -6,6 +6,11 @@ import { checkServerIdentity, systemClock } from '@hearsay/memberlist/internal'
 import { silentSince } from '../deadline.ts'
 
 const AGENT = { keepAlive: true, maxSockets: 8, timeout: 30_000, checkServerIdentity }
+/**
+ * The maximum number of abandoned reads that get extra time. Their connections may be dead, so some
+ * of the pool must stay free for the next attempts.
+ */
+const MAX_LINGERING = AGENT.maxSockets - 2
 
 export interface Reply {
   readonly status: number
@@ -17,9 +22,10 @@ export interface Reply {
 export class Connections {
   private readonly agent = new Agent(AGENT)
   private readonly answeredAt = new WeakMap<Socket, number>()
+  private readonly lingering = new Set<ClientRequest>()
   private readonly patienceMs: number
 
-  /** @param patienceMs the minimum time that a connection gets for a reply before it is closed */
+  /** @param patienceMs how long a read gets for its reply, even if its caller gives up sooner */
   constructor(patienceMs: number) {
     this.patienceMs = patienceMs
   }
@@ -38,12 +44,19 @@ export class Connections {
     const giveUp = (): void => {
       const now = systemClock.now()
       this.closeIdle(silentSince(calledAt, now))
+      const { method, socket } = outgoing
+      // A late write could win a claim for a caller that no longer runs the job.
+      if (method !== 'GET') return void outgoing.destroy()
+      // A socket that is still connecting keeps the process running, even after `unref`.
+      const isConnected = socket?.connecting === false
+      if (isConnected && this.lingering.size < MAX_LINGERING) this.lingering.add(outgoing)
+      const patienceMs = this.lingering.has(outgoing) ? this.patienceMs : 0
       // Ending a request closes its connection. So the time in the queue does not count, or a
       // backlog of requests would close one healthy connection after another.
-      const leftMs = sentAt + Math.max(now - calledAt, this.patienceMs) - now
+      const leftMs = sentAt + Math.max(now - calledAt, patienceMs) - now
       if (leftMs <= 0) outgoing.destroy()
       else cancelTimer = systemClock.after(leftMs, () => outgoing.destroy())
-      outgoing.socket?.unref()
+      socket?.unref()
     }
     outgoing.once('socket', () => (sentAt = systemClock.now()))
     signal.addEventListener('abort', giveUp)
@@ -57,6 +70,7 @@ export class Connections {
     } finally {
       signal.removeEventListener('abort', giveUp)
       cancelTimer()
+      this.lingering.delete(outgoing)
     }
   }
 
