@@ -72,11 +72,21 @@ describe("when a MongoDB client's connections are dead, the client keeper", () =
     },
   )
 
+  it('creates no client if no call follows the timeout', async () => {
+    const { cut, call, clients } = await connected()
+    cut()
+    void call()
+    await advance(SOCKET_TIMEOUT_MS)
+    expect(clients).toHaveLength(1)
+  })
+
   it('creates one new client for many timeouts', async () => {
     const { cut, call, clients } = await connected()
     cut()
     for (const isUrgent of [true, true, false, false, false, false]) void call({ isUrgent })
-    await advance(2_000)
+    await advance(1_000)
+    for (const isUrgent of [true, true, false, false]) void call({ isUrgent })
+    await advance(1_000)
     expect(clients).toHaveLength(2)
   })
 
@@ -91,7 +101,10 @@ describe("when a MongoDB client's connections are dead, the client keeper", () =
     const { cut, call, clients } = await connected()
     cut()
     for (let count = 0; count < 3; count++) void call()
-    await advance(SOCKET_TIMEOUT_MS)
+    await advance(1_000)
+    void call()
+    await advance(SOCKET_TIMEOUT_MS - 1_000)
+    clients[1].operations = 0
     for (let count = 0; count < 6; count++) void call()
     await advance(1)
     expect(clients[1].operations).toBe(3)
@@ -103,7 +116,9 @@ describe("when a MongoDB client's connections are dead, the client keeper", () =
     void call()
     await advance(500)
     void call()
-    await advance(SOCKET_TIMEOUT_MS - 1)
+    await advance(500)
+    void call()
+    await advance(SOCKET_TIMEOUT_MS - 501)
     expect(open()).toEqual([1, 2])
     await advance(1)
     expect(open()).toEqual([2])
@@ -114,7 +129,10 @@ describe("when a MongoDB client's connections are dead, the client keeper", () =
     cut()
     void call()
     void call({ timeoutMs: 2_000, isUrgent: true })
-    await advance(3_000)
+    await advance(1_000)
+    void call()
+    await advance(2_000)
+    void call()
     expect(clients).toHaveLength(2)
   })
 
@@ -150,9 +168,10 @@ describe('when MongoDB is only slow, the client keeper', () => {
   it.each([false, true])(
     'keeps the client if the late reply arrives before the new login (the reply is an error: %s)',
     async (refusesOperations) => {
-      const { finish, server, open } = await connected()
+      const { call, finish, server, open } = await connected()
       Object.assign(server, { replyMs: 1_100, loginMs: 2_000, refusesOperations })
       await finish()
+      void call({ timeoutMs: 3_000 })
       await advance(3_000)
       expect(open()).toEqual([1])
     },
@@ -176,7 +195,9 @@ describe('when MongoDB is only slow, the client keeper', () => {
     const { call, server } = await connected()
     server.replyMs = 2_000
     const results = Promise.all([call(), call({ timeoutMs: 3_000 })])
-    await advance(3_000)
+    await advance(1_000)
+    void call()
+    await advance(2_000)
     expect(await results).toEqual(['timed out', 1])
   })
 
@@ -191,7 +212,9 @@ describe('when MongoDB is only slow, the client keeper', () => {
     const { call, server, clients } = await connected()
     server.replyMs = 300
     for (let count = 0; count < 20; count++) void call()
-    await advance(2_000)
+    await advance(1_000)
+    void call()
+    await advance(1_000)
     expect(clients).toHaveLength(1)
   })
 })
@@ -201,9 +224,10 @@ describe('closing the MongoDB client keeper', () => {
     ['during the login of a new client', 50],
     ['after a replacement', 200],
   ])('closes every client %s', async (_, delayMs) => {
-    const { keeper, cut, finish, open } = await connected()
+    const { keeper, cut, call, finish, open } = await connected()
     cut()
     await finish()
+    void call()
     await advance(delayMs)
     await keeper.close()
     expect(open()).toEqual([])

@@ -82,6 +82,7 @@ export class ClientKeeper<Client extends Closable> {
     this.checkOpen()
     signal.addEventListener('abort', () => this.suspect(calledAt, priority))
     if (!isUrgent && !ordinary.tryEnter()) {
+      this.startRace()
       await new Promise<void>((resolve) => {
         const admit = (): boolean => {
           resolve()
@@ -96,6 +97,7 @@ export class ClientKeeper<Client extends Closable> {
       hasSlot = false
     }
     try {
+      this.startRace()
       await this.decided.until(() => !this.waiting.has(priority), CALL_TIMEOUT_MS)
       const client = this.current ?? (await this.openFirst())
       this.checkOpen()
@@ -163,7 +165,7 @@ export class ClientKeeper<Client extends Closable> {
   }
 
   /**
-   * Starts the race after a timeout. The call may never have left the queue, so the evidence is the
+   * Asks for a race after a timeout. The call may never have left the queue, so the evidence is the
    * oldest running operation. Urgent calls are few and cannot wait, so they skip the rate limits.
    */
   private suspect(calledAt: number, priority: Priority): void {
@@ -171,15 +173,18 @@ export class ClientKeeper<Client extends Closable> {
     const oldest = [...this.running].find(({ client }) => client === this.current)
     if (oldest === undefined || oldest.startedAt > silentSince(calledAt, now)) return
     oldest.isOverdue = true
-    if (this.race === undefined) {
-      if (priority === 'ordinary' && (now < this.keepUntil || this.clients.size > 1)) return
-      this.keepUntil = Math.max(this.keepUntil, now + REPLACEMENT_INTERVAL_MS)
-      this.race = this.replace(oldest.client)
-    }
-    this.waiting.add(priority)
+    const isLimited = priority === 'ordinary' && (now < this.keepUntil || this.clients.size > 1)
+    if (this.waiting.size > 0 || !isLimited) this.waiting.add(priority)
+  }
+
+  /** The next call starts the race, because a login would keep a finished script running. */
+  private startRace(): void {
+    const { current } = this
+    if (current !== undefined && this.waiting.size > 0) this.race ??= this.replace(current)
   }
 
   private async replace(old: Client): Promise<void> {
+    this.keepUntil = Math.max(this.keepUntil, this.parts.clock.now() + REPLACEMENT_INTERVAL_MS)
     // If the new client fails, the calls go on with the old client, and report its errors.
     const fresh = await this.open().catch(() => undefined)
     if (fresh !== undefined && this.waiting.size > 0) {
