@@ -18,11 +18,11 @@ export async function linger(
   deadline: number,
 ): Promise<void> {
   // Fake timers neither speed up nor stop the peers behind real sockets.
-  const timers = clock === globalClock && !transport.isDeterministic ? systemClock : clock
+  const periodClock = clock === globalClock && !transport.isDeterministic ? systemClock : clock
   for (let period = 0; period < MAX_PERIODS; period++) {
     const { finished } = activity
     const delayMs = Math.min(QUIET_MS, deadline - clock.now())
-    const [hasPassed] = await Promise.all([pause(timers, delayMs), goodbye])
+    const [hasPassed] = await Promise.all([pause(periodClock, delayMs), goodbye])
     const isQuiet = activity.running === 0 && activity.finished === finished
     if (isQuiet || !hasPassed || clock.now() >= deadline) return
   }

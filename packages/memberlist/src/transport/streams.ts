@@ -39,7 +39,7 @@ export class Streams {
   private readonly connect: (to: Endpoint) => Connecting
   private readonly streams = new Set<SocketStream>()
   private readonly dialling = new Set<(error: MemberlistError) => void>()
-  private handler: Pick<TransportHandler, 'stream'> | undefined
+  private handler: Pick<TransportHandler, 'stream' | 'warn'> | undefined
   private readonly inbound = new Set<Duplex>()
   private emptied = (): void => undefined
   private closed: Promise<void> | undefined
@@ -54,9 +54,11 @@ export class Streams {
     this.connect = connect
   }
 
-  start(handler: Pick<TransportHandler, 'stream'>): void {
+  start(handler: Pick<TransportHandler, 'stream' | 'warn'>): void {
     this.handler = handler
   }
+
+  readonly warn = (text: string): void => this.handler?.warn?.(text)
 
   /**
    * Accepts an incoming connection. `host` and `port` are undefined if the peer has already hung

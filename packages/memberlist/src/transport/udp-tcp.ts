@@ -31,11 +31,6 @@ export interface UdpTcpOptions {
   readonly streamTimeoutMs?: number | undefined
 }
 
-interface Listener extends Bound {
-  /** Gets the listener's warnings, from `start` on. */
-  handler?: TransportHandler
-}
-
 /**
  * The usual transport: packets over UDP and streams over TCP, on the same port.
  *
@@ -47,14 +42,14 @@ export class UdpTcpTransport implements Transport {
   readonly maxPacketBytes = MAX_UDP_PACKET_BYTES
   readonly reportsCrashes = true
   readonly counters: TransportCounters
-  private readonly listener: Listener
+  private readonly listener: Bound
   private readonly streams: Streams
   private readonly packets: PacketSocket
   private isStarted = false
   private closed: Promise<void> | undefined
 
   private constructor(
-    listener: Listener,
+    listener: Bound,
     streams: Streams,
     packets: PacketSocket,
     counters: TransportCounters,
@@ -88,7 +83,6 @@ export class UdpTcpTransport implements Transport {
   start(handler: TransportHandler): void {
     if (this.isStarted) throw new Error('A transport can be started only once.')
     this.isStarted = true
-    this.listener.handler = handler
     this.streams.start(handler)
     this.packets.start(handler, (error) => {
       void this.close()
@@ -134,16 +128,15 @@ async function openListener(
   port: number,
   streams: Streams,
   counters: TransportCounters,
-): Promise<Listener> {
+): Promise<Bound> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     const { remoteAddress, remotePort } = socket
     streams.accept(socket, remoteAddress && unmappedHost(remoteAddress), remotePort)
   })
   const bound = await listen(server, host, port)
+  reportAcceptErrors(server, counters, streams.warn)
   const close = (): Promise<void> => new Promise((resolve) => server.close(() => resolve()))
-  const listener: Listener = { port: bound, close }
-  reportAcceptErrors(server, counters, (text) => listener.handler?.warn?.(text))
-  return listener
+  return { port: bound, close }
 }
 
 /** @throws MemberlistError ERR_CONFIG */

@@ -126,9 +126,7 @@ function release({ replies, lastStarted }: Peer): void {
  */
 function expire(peer: Peer, place: Place<Reply>, time: number): void {
   const { deadline, overloadAt, end } = place.item
-  if (time >= Math.min(deadline, overloadAt)) place.item.passesRequests = true
-  release(peer)
-  if (time < deadline || !peer.replies.remove(place)) return
-  end()
+  if (time >= overloadAt) place.item.passesRequests = true
+  if (time >= deadline && peer.replies.remove(place)) end()
   release(peer)
 }

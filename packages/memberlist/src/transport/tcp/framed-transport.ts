@@ -62,9 +62,7 @@ export class FramedTransport implements TcpTransport {
     const { host, port } = checkBindAddress(options.host, options.port)
     const transport = new FramedTransport({ host, port }, streamSettings(options), framing, sockets)
     transport.local = { host, port: await listen(transport.server, host, port) }
-    reportAcceptErrors(transport.server, transport.counters, (text) =>
-      transport.handler?.warn?.(text),
-    )
+    reportAcceptErrors(transport.server, transport.counters, transport.streams.warn)
     // Timeouts of packet connections are counted in ticks of this timer, not in clock time. The
     // timer does not tick while the event loop is blocked, so a long pause does not time out every
     // connection at once.
