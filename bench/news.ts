@@ -17,7 +17,7 @@ const flags = readFlags(TITLE, {
   small: [5, 'members of the first cluster'],
   large: [20, 'members of the second cluster; 0: none'],
   largest: [60, 'members of the third cluster; 0: none'],
-  pauses: [25, 'pauses of each length in each cluster; 0: none'],
+  pauses: [20, 'pauses of each length in each cluster; 0: none'],
 })
 
 type Kind = keyof typeof KINDS
