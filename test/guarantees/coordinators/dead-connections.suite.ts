@@ -105,6 +105,26 @@ describe.each(variants('PostgreSQL', 'MySQL', 'MongoDB', 'Kubernetes'))(
         expect(await renew(AbortSignal.timeout(SECOND_ATTEMPT_MS))).toEqual([true, true])
       })
 
+      it('renews leases at the second attempt, if the first began just before', async ({
+        expect,
+      }) => {
+        const { firewall, claim, renew } = await holdingBehindFirewall()
+        const { replies } = firewall
+        firewall.delayMs = 60_000
+        const timeout = new AbortController()
+        const startedAt = performance.now()
+        const first = renew(timeout.signal)
+        await expect.poll(() => firewall.replies).toBeGreaterThan(replies)
+        firewall.delayMs = 0
+        await claim(never())
+        firewall.forget()
+        // The cut has to lie in the first half of the attempt, however busy the machine is.
+        await sleep(TIMEOUT_MS + performance.now() - startedAt)
+        timeout.abort()
+        await expect(first).rejects.toThrow('no answer in time')
+        expect(await renew(AbortSignal.timeout(SECOND_ATTEMPT_MS))).toEqual([true, true])
+      })
+
       it.each([
         [1, TIMEOUT_MS],
         [20, ATTEMPT_MS],

@@ -11,6 +11,7 @@ export async function firewallBefore(port: number) {
     const onward = dial({ port, host: network.gateway, noDelay: true })
     let replied: Promise<unknown> = Promise.resolve()
     const reply = (send: () => void) => {
+      firewall.replies++
       const due = new Promise((resolve) => setTimeout(resolve, firewall.delayMs))
       replied = Promise.all([replied, due]).then(() => forgotten.has(socket) || send())
     }
@@ -29,6 +30,8 @@ export async function firewallBefore(port: number) {
     delayMs: 0,
     /** How many connections have been opened. */
     opened: 0,
+    /** How many pieces of data the server has sent, including those that are still delayed. */
+    replies: 0,
     /** How many connections the client has not closed yet. */
     countOpen: () => open.size,
     /** Silently drops all further data on the open connections. New connections work. */

@@ -3,7 +3,7 @@ import { sharedController } from '../../common/shared-signal.ts'
 import { Condition } from '../../common/timing.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { refusalPauseMs } from '../circuit-breaker.ts'
-import { NoAnswerError, withDeadline } from '../deadline.ts'
+import { NoAnswerError, silentSince, withDeadline } from '../deadline.ts'
 import { failureOf } from '../engine.ts'
 import type { CurrentServer } from './current-server.ts'
 
@@ -268,7 +268,8 @@ export class Pool<Connection extends PooledConnection> {
       this.cancellations.add(cancellation)
       // The caller has given up on this statement, perhaps because a firewall or a failover cut the
       // connection. Test the idle connections too, so that the retry does not use a dead one.
-      for (const each of [...this.idle]) if (each.answeredAt < startedAt) void this.probe(each)
+      const since = silentSince(startedAt, systemClock.now())
+      for (const each of [...this.idle]) if (each.answeredAt < since) void this.probe(each)
     }
     job.signal.addEventListener('abort', abandon)
     await ended
