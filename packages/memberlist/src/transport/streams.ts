@@ -58,6 +58,7 @@ export class Streams {
     this.handler = handler
   }
 
+  /** @internal Passes a warning from the listening socket to the handler, from `start` on. */
   readonly warn = (text: string): void => this.handler?.warn?.(text)
 
   /**
