@@ -188,6 +188,12 @@ export class Core {
   /** Whether the slot holds another member that is alive or suspected. */
   readonly isLivePeer = (slot: number): boolean => slot !== this.self && !this.members.isGone(slot)
 
+  /** Whether the slot holds a member that was declared dead so recently that it may still refute. */
+  isRecentlyFailed(slot: number): boolean {
+    const { members, settings, now } = this
+    return members.state(slot) === DEAD && now - members.since(slot) <= settings.gossipToTheDeadMs
+  }
+
   /** The number of other members that are alive or suspected. */
   get livePeerCount(): number {
     return this.members.present - (this.leaving ? 0 : 1)

@@ -299,6 +299,39 @@ describe('a refutation', () => {
     expect(directPackets(me)).toHaveLength(30)
   })
 
+  it.each([
+    ['goes to a member that we have declared failed, while it gets gossip', 30_000, 1],
+    ['does not go to a member that failed longer ago', 30_001, 0],
+  ])('%s', (_, failedForMs, packets) => {
+    const { me, world } = among(1, { settings: { ...SLOW_GOSSIP, probeIntervalMs: 0 } })
+    me.hear([dead('m0', 1, 'x')])
+    world.run(failedForMs)
+    me.sent()
+    me.hear([suspect('me', 100, 'x')])
+    world.run(0)
+    expect(directPackets(me)).toHaveLength(packets)
+  })
+
+  it('goes to all live members, and to failed ones only up to 100 packets', () => {
+    const { me, world } = among(150, { settings: SLOW_GOSSIP })
+    for (const name of names(60)) me.hear([dead(name, 1, 'x')])
+    me.hear([suspect('me', 100, 'x')])
+    world.run(0)
+    const places = directPackets(me).map(({ to }) => Number(/(\d+):/.exec(to)?.[1]))
+    expect(places.filter((place) => place >= 60)).toHaveLength(90)
+    expect(places).toHaveLength(100)
+  })
+
+  it('counts its packets to failed members against the rate limit', () => {
+    const { me, world } = among(39, { settings: { probeIntervalMs: 0 } })
+    for (const name of names(38)) me.hear([dead(name, 1, 'x')])
+    for (let step = 0; step < 2_000; step++) {
+      me.hear([suspect('me', me.incarnation(), 'forger')])
+      world.run(10)
+    }
+    expect(me.sent().length).toBeLessThanOrEqual(5 * 39 + 2 * 15 * 20)
+  })
+
   it('shares one round with the others that a pause has left in the socket', () => {
     const { me, world } = among(30, { settings: SLOW_GOSSIP })
     for (let count = 0; count < 3; count++) me.hear([suspect('me', me.incarnation(), 'm0')])

@@ -1,6 +1,5 @@
 import type { Core } from '../core.ts'
 import { sendGossip } from '../packets/sender.ts'
-import { DEAD, LEFT } from '../table/state.ts'
 import { isCongested } from './congestion.ts'
 import { partnersFor } from './partners.ts'
 
@@ -98,15 +97,8 @@ export class Gossip {
     if (!ask(count, targets)) core.members.pick('gossip-target', count, targets, fits)
   }
 
-  /**
-   * We gossip to members that are alive, suspected, or so recently dead that they may still refute.
-   */
-  private readonly isTarget = (slot: number): boolean => {
-    const { members, now, settings, self } = this.core
-    const state = members.state(slot)
-    if (slot === self || state === LEFT) return false
-    return state !== DEAD || now - members.since(slot) <= settings.gossipToTheDeadMs
-  }
+  private readonly isTarget = (slot: number): boolean =>
+    this.core.isLivePeer(slot) || this.core.isRecentlyFailed(slot)
 }
 
 const GOSSIP = { kind: 'gossip' } as const

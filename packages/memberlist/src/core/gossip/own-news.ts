@@ -5,6 +5,7 @@ import type { Core } from '../core.ts'
 import type { Address } from '../packets/source.ts'
 import { Echo } from '../probe/echo.ts'
 import { AwaitedAck } from '../probe/ping.ts'
+import type { NodeRecord } from '../table/registry.ts'
 import { pickRecipients, sendLastNews, sendState } from './direct.ts'
 import type { Gossip } from './gossip.ts'
 
@@ -103,11 +104,23 @@ export class OwnNews {
       rounds.cancel()
       return
     }
-    // A restarted seed is still pinging the members that it has just heard of.
-    const candidates = this.admission.candidates(limits.toldDirectly - core.livePeerCount)
-    if (!rounds.begin(core.livePeerCount + candidates.length)) return
-    sendState(core, core.self, [...pickRecipients(core), ...candidates])
+    const unlisted = this.unlistedRecipients(limits.toldDirectly - core.livePeerCount)
+    if (!rounds.begin(core.livePeerCount + unlisted.length)) return
+    sendState(core, core.self, [...pickRecipients(core), ...unlisted])
     core.ownGossip.sentDirectly()
+  }
+
+  /**
+   * The members that may be running although we do not list them. A restarted seed is still pinging
+   * the members that it has just heard of, and a member that was cut off has declared its peers dead.
+   */
+  private unlistedRecipients(maxCount: number): NodeRecord[] {
+    const { core } = this
+    const records = this.admission.candidates(maxCount)
+    core.members.forEach((slot, record) => {
+      if (records.length < maxCount && core.isRecentlyFailed(slot)) records.push(record)
+    })
+    return records
   }
 
   /** Whether another process holds our name, or may hold it. */

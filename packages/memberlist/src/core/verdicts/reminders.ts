@@ -2,7 +2,6 @@ import type { Span } from '../../wire/span.ts'
 import type { Core } from '../core.ts'
 import { sendState } from '../gossip/direct.ts'
 import type { NodeRecord } from '../table/registry.ts'
-import { DEAD } from '../table/state.ts'
 import { accuse } from './suspect.ts'
 
 /**
@@ -30,9 +29,7 @@ export class Reminders {
     const slot = members.find(name.bytes, name.start, name.end)
     if (slot < 0 || !core.rules.beyondGo) return
     const suspicion = core.suspicions.get(slot)
-    const hasJustFailed =
-      members.state(slot) === DEAD && now - members.since(slot) <= settings.gossipToTheDeadMs
-    if (suspicion === undefined && !hasJustFailed) return
+    if (suspicion === undefined && !core.isRecentlyFailed(slot)) return
     const record = members.record(slot)
     const sentAt = this.sentAt.get(record) ?? Number.NEGATIVE_INFINITY
     if (now < sentAt + settings.probeTimeoutMs) return
