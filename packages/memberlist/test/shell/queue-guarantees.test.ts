@@ -244,23 +244,32 @@ describe('ReplyOrder', () => {
   })
 
   it.each([
-    ['an overload', 100_000, 500, ['request', 'first', 'second']],
-    ['its timeout', 100, 0, ['second', 'request', 'first']],
-  ])(
-    'leaves an earlier reply behind its requests at %s',
-    async (_, timeoutMs, backlogMs, order) => {
-      const { queue, seen, arrive, request } = setUp()
-      const first = request('first')
-      arrive('request')
-      vi.advanceTimersByTime(backlogMs)
-      const second = request('second', timeoutMs)
-      vi.advanceTimersByTime(100)
-      first(value)
-      second(value)
-      await queue.passed()
-      expect(seen).toEqual(order)
-    },
-  )
+    ['takes an earlier reply along at an overload', 100_000, 500, ['first', 'second', 'request']],
+    ['leaves an earlier reply behind at its timeout', 100, 0, ['second', 'request', 'first']],
+  ])('%s', async (_, timeoutMs, backlogMs, order) => {
+    const { queue, seen, arrive, request } = setUp()
+    const first = request('first')
+    arrive('request')
+    vi.advanceTimersByTime(backlogMs)
+    const second = request('second', timeoutMs)
+    vi.advanceTimersByTime(100)
+    first(value)
+    second(value)
+    await queue.passed()
+    expect(seen).toEqual(order)
+  })
+
+  it('leaves an earlier reply behind at its signal, unless the member is overloaded', async () => {
+    const { queue, seen, arrive, request } = setUp()
+    const first = request('first')
+    arrive('request')
+    const second = request('second')
+    first(value)
+    const abort = second(value)
+    abort()
+    await queue.passed()
+    expect(seen).toEqual(['second', 'request', 'first'])
+  })
 
   it('lets the caller of a reply that has stopped waiting continue before a full queue runs', async () => {
     const { queue, order, seen, arrive } = setUp()

@@ -36,8 +36,10 @@ beforeAll(async () => {
 const isCutShort = (reply, moment) =>
   moment.ms >= reply.sent.ms + reply.timeoutMs || (reply.aborted && isBefore(reply.aborted, moment))
 const isAtLimit = (reply, moment) => isCutShort(reply, moment) || reply.hasNoRoom
+const isOverloaded = (reply, moment) =>
+  isBefore(reply.arrived, moment) && moment.ms >= reply.overloadMs
 const passesRequests = (reply, moment) =>
-  isBefore(reply.arrived, moment) && (isAtLimit(reply, moment) || moment.ms >= reply.overloadMs)
+  isAtLimit(reply, moment) || [reply, ...reply.later].some((each) => isOverloaded(each, moment))
 
 /** Checks every case that `casesOf` finds in a run. The runs must have some such cases. */
 function forAll(casesOf, holds) {
@@ -84,9 +86,11 @@ describe('order', () => {
       ({ turns, replies }) =>
         turns.flatMap((turn) => heldAt(replies, turn.timersRan).map((reply) => [turn, reply])),
       ([{ began, timersRan }, reply], { replies }) => {
-        const awaited = began.ms >= reply.overloadMs ? reply.messages : reply.calls
         const isBehindReply = heldAt(replies, timersRan).some(({ later }) => later.includes(reply))
-        const mustWait = isBehindReply || waitingAt(awaited, timersRan).length > 0
+        const mustWait =
+          began.ms >= reply.overloadMs
+            ? waitingAt(reply.messages, timersRan).length > 0
+            : isBehindReply || waitingAt(reply.calls, timersRan).length > 0
         return !isCutShort(reply, began) && mustWait
       },
     ))

@@ -37,7 +37,7 @@ interface Reply {
  *
  * If we sent our request during a backlog, its reply waits for the peer's requests only until that
  * backlog is `OVERLOAD_MS` old. Otherwise, a handler that calls its caller would wait for the whole
- * backlog, and its own caller would time out. Such a reply still stays behind the earlier replies.
+ * backlog, and its own caller would time out. Such a reply takes the earlier replies along.
  */
 export class ReplyOrder {
   private readonly callbacks: CallbackQueue
@@ -94,11 +94,12 @@ export class ReplyOrder {
       }
       const { lastCall, lastMessage, replies } = peer
       const place = replies.push({ lastCall, lastMessage, deadline, overloadAt, end })
-      expire(peer, place, this.bytes > MAX_BYTES ? deadline : clock.now())
+      if (this.bytes > MAX_BYTES) cutShort(peer, place)
+      else applyLimits(peer, place, clock.now())
       // Most waits end in this turn of the event loop, and need no timer.
       if (!this.isPolling) clock.defer(this.poll)
       this.isPolling = true
-      return () => expire(peer, place, deadline)
+      return () => cutShort(peer, place)
     }
   }
 
@@ -106,7 +107,7 @@ export class ReplyOrder {
   private readonly poll = (): void => {
     const now = this.clock.now()
     for (const peer of this.peers.values())
-      for (const place of peer.replies.places()) expire(peer, place, now)
+      for (const place of peer.replies.places()) applyLimits(peer, place, now)
     this.isPolling = this.isWaiting
     if (this.isPolling) this.clock.after(1, this.poll)
   }
@@ -120,13 +121,22 @@ function release({ replies, lastStarted }: Peer): void {
   }
 }
 
-/**
- * Applies the limits that a reply has reached at that time. They do not shorten the waits of earlier
- * replies, whose callers may rely on the calls that those wait for.
- */
-function expire(peer: Peer, place: Place<Reply>, time: number): void {
-  const { deadline, overloadAt, end } = place.item
-  if (time >= overloadAt) place.item.passesRequests = true
-  if (time >= deadline && peer.replies.remove(place)) end()
+function applyLimits(peer: Peer, place: Place<Reply>, now: number): void {
+  if (now >= place.item.overloadAt) passRequests(place)
+  if (now >= place.item.deadline) cutShort(peer, place)
+  else release(peer)
+}
+
+/** Lets a reply pass the peer's requests, together with the earlier replies that would hold it up. */
+function passRequests(last: Place<Reply>): void {
+  let place: Place<Reply> | undefined = last
+  for (; place !== undefined && !place.item.passesRequests; place = place.previous) {
+    place.item.passesRequests = true
+  }
+}
+
+/** Settles one reply at once. The earlier replies keep waiting, since their callers rely on that. */
+function cutShort(peer: Peer, place: Place<Reply>): void {
+  if (peer.replies.remove(place)) place.item.end()
   release(peer)
 }
