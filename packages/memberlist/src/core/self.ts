@@ -1,5 +1,6 @@
 import type { Core } from './core.ts'
 import { isPlausibleIncarnation, MAX_STREAM_INCARNATION } from './formulas.ts'
+import type { Cause } from './gossip/rounds.ts'
 import { isProven, type Source } from './packets/source.ts'
 import { NodeRecord } from './table/registry.ts'
 import { ALIVE } from './table/state.ts'
@@ -57,11 +58,11 @@ export function announceSelf(core: Core): void {
  * a round, unless another process holds our name. At the highest 32-bit value, the incarnation stays
  * the same, or wraps around under Go's rules.
  */
-export function raiseIncarnation(core: Core, incarnation: number): void {
+export function raiseIncarnation(core: Core, incarnation: number, cause: Cause = 'change'): void {
   const next = core.rules.beyondGo ? Math.min(incarnation + 1, HIGHEST) : (incarnation + 1) >>> 0
   core.members.setIncarnation(core.self, next)
   announceSelf(core)
-  core.rounds.request()
+  core.rounds.request(cause)
 }
 
 /**
@@ -83,7 +84,7 @@ export function refute(core: Core, accused: number, source: Source): void {
   if (!plausible) core.reject('incarnation-jump', source)
   core.counters.refutations++
   core.changeHealth(1)
-  raiseIncarnation(core, plausible ? Math.max(own, accused) : own)
+  raiseIncarnation(core, plausible ? Math.max(own, accused) : own, 'accusation')
 }
 
 /** Whether an honest member could have reached the claimed incarnation from the known one. */

@@ -63,9 +63,9 @@ describe('a change of metadata', () => {
     }
   })
 
-  it('goes to a suspected member, but not to one that has left', () => {
-    const { me, world } = among(2)
-    me.hear([suspect('m0', 1, 'x'), dead('m1', 1, 'm1')])
+  it('goes to a suspected member, but not to one that has left or failed', () => {
+    const { me, world } = among(3)
+    me.hear([suspect('m0', 1, 'x'), dead('m1', 1, 'm1'), dead('m2', 1, 'x')])
     me.sent()
     update(me, world, 'draining')
     expect(me.sent().map(({ to }) => to)).toEqual(['10.0.1.0:7946'])
@@ -310,6 +310,32 @@ describe('a refutation', () => {
     me.hear([suspect('me', 100, 'x')])
     world.run(0)
     expect(directPackets(me)).toHaveLength(packets)
+  })
+
+  it('goes to a failed member if it shares a round with a change, and the next change does not', () => {
+    const { me, world } = among(1, { settings: SLOW_GOSSIP })
+    me.hear([dead('m0', 1, 'x'), suspect('me', 100, 'x')])
+    update(me, world, 'first')
+    update(me, world, 'second')
+    expect(me.said()).toMatchObject([{ type: 'alive', meta: 'first' }])
+  })
+
+  it('goes to a failed member again if the accusation is repeated later', () => {
+    const { me, world } = among(1, { settings: { ...SLOW_GOSSIP, probeIntervalMs: 0 } })
+    me.hear([dead('m0', 1, 'x'), suspect('me', 100, 'x')])
+    world.run(20_000)
+    me.core.membership.clear()
+    me.sent()
+    me.hear([suspect('me', 100, 'x')])
+    world.run(0)
+    expect(directPackets(me)).toHaveLength(1)
+  })
+
+  it('does not go to a member that has left', () => {
+    const { me, world } = among(1, { settings: SLOW_GOSSIP })
+    me.hear([dead('m0', 1, 'm0'), suspect('me', 100, 'x')])
+    world.run(0)
+    expect(me.sent()).toEqual([])
   })
 
   it('goes to all live members, and to failed ones only up to 100 packets', () => {

@@ -51,7 +51,7 @@ export class OwnNews {
     if (this.hasJoined || !hasLivePeers) return
     this.hasJoined = true
     this.seed = seed
-    rounds.request(JOIN_DELAY_MS)
+    rounds.request('change', JOIN_DELAY_MS)
   }
 
   /**
@@ -64,7 +64,7 @@ export class OwnNews {
     // that we would gossip to the same members anyway.
     if (core.hasLivePeers || !core.membership.has(core.selfRecord.name)) return
     this.isNewcomer = false
-    core.rounds.request(JOIN_DELAY_MS)
+    core.rounds.request('change', JOIN_DELAY_MS)
   }
 
   /**
@@ -112,11 +112,13 @@ export class OwnNews {
 
   /**
    * The members that may be running although we do not list them. A restarted seed is still pinging
-   * the members that it has just heard of, and a member that was cut off has declared its peers dead.
+   * the members that it has just heard of. An accused member may have been cut off, and have declared
+   * its peers dead. Other rounds leave the dead out, or a crash would use up their rate limit.
    */
   private unlistedRecipients(maxCount: number): NodeRecord[] {
     const { core } = this
     const records = this.admission.candidates(maxCount)
+    if (core.rounds.pending !== 'accusation') return records
     core.members.forEach((slot, record) => {
       if (records.length < maxCount && core.isRecentlyFailed(slot)) records.push(record)
     })

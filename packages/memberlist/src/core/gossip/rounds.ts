@@ -14,6 +14,9 @@ interface Cluster {
 /** How many rounds may follow each other at once, before the rate limit delays the next. */
 const BURST_ROUNDS = 5
 
+/** Why the others lack our state: we have changed it or joined, or somebody has accused us. */
+export type Cause = 'change' | 'accusation'
+
 const NEWS = { kind: 'news' } as const
 
 /**
@@ -22,8 +25,9 @@ const NEWS = { kind: 'news' } as const
  * share the next round. That limit also bounds what forged accusations can make us send.
  */
 export class Rounds {
+  /** The cause of the pending round, if there is one. An accusation outweighs a change. */
+  pending: Cause | undefined
   private readonly core: Cluster
-  private isPending = false
   private timers = 0
   /** The time by which gossip, at its full rate, would have sent as many packets as our rounds. */
   private paidUntil = Number.NEGATIVE_INFINITY
@@ -44,26 +48,26 @@ export class Rounds {
   }
 
   get isDue(): boolean {
-    return this.isPending && !this.isWaiting
+    return this.pending !== undefined && !this.isWaiting
   }
 
   /**
    * Records that the others lack our state. Even a timer of 0 ms lets the changes in one turn of the
    * event loop share a round, and so the accusations that a member finds after a pause.
    */
-  request(delayMs = 0): void {
+  request(cause: Cause, delayMs = 0): void {
     if (!this.areEnabled) return
-    this.isPending = true
+    if (this.pending !== 'accusation') this.pending = cause
     if (delayMs > 0 || !this.isWaiting) this.setTimer(delayMs)
   }
 
   /** Old accusations keep arriving for a while after a round. Later ones suggest that it was lost. */
   requestAgain(): void {
-    if (this.core.now >= this.paidUntil) this.request()
+    if (this.core.now >= this.paidUntil) this.request('accusation')
   }
 
   cancel(): void {
-    this.isPending = false
+    this.pending = undefined
   }
 
   timerFired(): void {
@@ -79,7 +83,7 @@ export class Rounds {
       this.setTimer(waitMs)
       return false
     }
-    this.isPending = false
+    this.pending = undefined
     this.paidUntil = Math.max(this.paidUntil, now) + roundMs
     return true
   }
