@@ -50,6 +50,48 @@ describe('with UDP blocked', () => {
     expect(a.stats().streams.opened).toBe(opened)
     expect(a.internal.addressProblem).toBeUndefined()
   })
+
+  describe('and two distant members that keep sending', { tags: 'slow' }, () => {
+    /** Blocks UDP for a while, and then lets it pass with a round trip of 180 ms. */
+    async function afterBlock(cluster: VirtualCluster) {
+      const settings = { probeIntervalMs: 1_000, probeTimeoutMs: 500, pushPullIntervalMs: 0 }
+      const a = await cluster.start('a', { ...options, ...settings })
+      // The other interval keeps the two members from checking UDP at the same moment.
+      const b = await cluster.start('b', { ...options, ...settings, probeIntervalMs: 1_130 })
+      await cluster.join(b, a)
+      const talk = async (durationMs: number) => {
+        for (let passedMs = 0; passedMs < durationMs; passedMs += 50) {
+          void a.send('b', Uint8Array.of(1))
+          void b.send('a', Uint8Array.of(1))
+          await cluster.elapse(50)
+        }
+      }
+      await talk(5_000)
+      cluster.network.packetFate = () => 90
+      await talk(10_000)
+      return { a, b, talk }
+    }
+
+    it('both stop opening streams once UDP works again', async () => {
+      await using cluster = withoutUdp()
+      const { a, b, talk } = await afterBlock(cluster)
+      const opened = () => a.stats().streams.opened + b.stats().streams.opened
+      const before = opened()
+      await talk(4_000)
+      expect(opened()).toBe(before)
+    })
+
+    it('both use only TCP when UDP is blocked again', async () => {
+      await using cluster = withoutUdp()
+      const { a, talk } = await afterBlock(cluster)
+      cluster.network.packetFate = () => 'lost'
+      await talk(10_000)
+      const { packetsOut } = a.stats().transport
+      await talk(4_000)
+      // Only the check of UDP remains, once in five probe intervals.
+      expect(a.stats().transport.packetsOut - packetsOut).toBeLessThanOrEqual(1)
+    })
+  })
 })
 
 describe('an unreachable advertised address', () => {

@@ -55,6 +55,11 @@ export class Tunnel {
    * dropped.
    */
   private readonly routes = new Map<string, Route>()
+  /**
+   * Until when a member's answer to a UDP ping outweighs the packets that it tunnels to us. Otherwise
+   * two members on a slow line would keep reopening each other's routes.
+   */
+  private readonly udpWorksUntil = new WeakMap<NodeRecord, number>()
   /** The packets being sent over TCP, at most `limits.tunnelledPackets`. */
   private readonly inFlight = new Set<Promise<void>>()
   private datagramAt = Number.NEGATIVE_INFINITY
@@ -93,7 +98,7 @@ export class Tunnel {
     if (this.settings.disableTcpPings || warnings.guarded('disableTcpPingsFor', isDisabled, false))
       return false
     const sender = engine.member(sourceNode)
-    if (sender !== undefined && !sender.isSelf) this.open(sender.record).isConfirmed = true
+    if (sender !== undefined && !sender.isSelf) this.follow(sender.record)
     this.deliver('tcp', packet, host, sourcePort)
     return true
   }
@@ -141,6 +146,11 @@ export class Tunnel {
 
   private get settings() {
     return this.parts.prepared.settings
+  }
+
+  private follow(record: NodeRecord): void {
+    const until = this.udpWorksUntil.get(record) ?? Number.NEGATIVE_INFINITY
+    if (this.parts.clock.now() >= until) this.open(record).isConfirmed = true
   }
 
   /**
@@ -193,8 +203,10 @@ export class Tunnel {
   private checkUdp(route: Route): void {
     route.checkAt = this.parts.clock.now() + RECHECK_AFTER * this.settings.probeIntervalMs
     void this.echo(route.record, () => undefined).then((isAnswered) => {
-      if (isAnswered) this.close(route.record)
-      else if (route.isConfirmed) this.hooks.blocked(route.record, ++route.failedChecks)
+      if (isAnswered) {
+        this.close(route.record)
+        this.udpWorksUntil.set(route.record, route.checkAt)
+      } else if (route.isConfirmed) this.hooks.blocked(route.record, ++route.failedChecks)
     })
   }
 
