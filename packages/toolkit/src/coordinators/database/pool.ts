@@ -268,7 +268,8 @@ export class Pool<Connection extends PooledConnection> {
       this.cancellations.add(cancellation)
       // The caller has given up on this statement, perhaps because a firewall or a failover cut the
       // connection. Test the idle connections too, so that the retry does not use a dead one.
-      const since = silentSince(startedAt, systemClock.now())
+      // Only a renewal is worth the stricter test, because pings hold up claims behind a busy pooler.
+      const since = job.isUrgent ? silentSince(startedAt, systemClock.now()) : startedAt
       for (const each of [...this.idle]) if (each.answeredAt < since) void this.probe(each)
     }
     job.signal.addEventListener('abort', abandon)
