@@ -1,6 +1,15 @@
 // `hearsay top` and `hearsay keys` on a real terminal, under a shell with job control.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
-import { hearsayOf, installDebian, Process, root, startAgent } from '../../support/index.ts'
+import {
+  hearsayOf,
+  installDebian,
+  Process,
+  root,
+  startAgent,
+  temporaryFolder,
+} from '../../support/index.ts'
 
 beforeAll(() => installDebian('ps'))
 
@@ -47,13 +56,15 @@ const [OLD, NEW] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'
 const use = `${hearsay} keys use ${NEW}`
 const piped = `echo ${NEW} | ${hearsay} keys use -`
 const npx = `npx --prefix '${root}' --no-install hearsay keys use ${NEW}`
+const npmRun = `npm run --silent hearsay keys use ${NEW}`
 const inScript = (command) => `sh -c "${command} && true"`
 
 it.each([
   ['asks a person', use, 1],
   ['asks a person who pipes the key in', piped, 1],
   ['asks a person who uses npx', npx, 1],
-  ['asks a person who uses another launcher', `timeout --foreground 60 ${use}`, 1],
+  ['asks a person who uses another launcher', npmRun, 1],
+  ['does not ask behind `timeout`', `timeout --foreground 60 ${use}`, 0],
   ['does not ask a script', inScript(use), 0],
   ['does not ask a script that ends with the command', `sh -c "true; ${use}"`, 0],
   ['does not ask a script that pipes the key in', inScript(piped), 0],
@@ -65,7 +76,9 @@ it.each([
   await startAgent(['--name', 'b', '--key', OLD, '--join', gossip])
   const keys = async () => await (await fetch(`http://${http}/v1/keys?members`)).json()
   await expect.poll(keys).toMatchObject({ members: [{ name: 'b' }] })
-  const terminal = onTerminal(`export HEARSAY_HTTP=${http}; ${code}; exit $?`)
+  const project = temporaryFolder()
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ scripts: { hearsay } }))
+  const terminal = onTerminal(`cd '${project}'; export HEARSAY_HTTP=${http}; ${code}; exit $?`)
   await terminal.printed(/cuts the agent off/)
   terminal.writeLine('n')
   expect(await terminal.ended).toBe(exitCode)
