@@ -85,6 +85,11 @@ interface Window {
   /** The logical time of the key's last reset (a `set` or a `delete`), or 0. */
   setAt: number
   /**
+   * A logical time. A reset before this time does not affect the count, even if `setAt` shows that
+   * this process never heard of that reset. See `Tally.stamp`.
+   */
+  readonly stamp: number
+  /**
    * Decides which of two copies of a window is newer: the higher version wins. Every change raises
    * the version by at least as much as it changes the count, so the version is never below any
    * earlier count. `restore` relies on this when another process reports a count without a version:
@@ -196,7 +201,8 @@ export class Counts {
       this.reset(now, key, setAt, TOMBSTONE_MS)
     }
     if (operation !== 'delete' && (operation !== 'add' || count !== before)) {
-      const window = known ?? { count, endsAt, setAt, version: 0, limit: max }
+      const stamp = known?.stamp ?? at ?? this.logicalClock.next(now)
+      const window = known ?? { count, endsAt, setAt, stamp, version: 0, limit: max }
       window.count = count
       if (max !== UNKNOWN) window.limit = max
       window.endsAt = endsAt
@@ -235,7 +241,17 @@ export class Counts {
     // `take` recognizes such an operation by comparing its time with the window's `setAt`. So for a
     // used-up key, keep the `setAt` that the other process has reported with its count.
     const setAt = isUsedUp && at ? at : ownSetAt
-    this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
+    // The reporting process may have missed a ban, which its count must not shorten.
+    const refusedUntil = own !== undefined && own.count >= limit ? own.endsAt : now
+    const endsAt = Math.max(now + windowMs, refusedUntil)
+    this.entries.set(now, key, { count, endsAt, setAt, stamp, version: count, limit })
+  }
+
+  usedUpTally(key: string): Tally | undefined {
+    const state = this.keyStateOf(key)
+    if (state?.isUsedUp !== true || state.setAt !== 0) return undefined
+    const stamp = this.entries.get(this.clock.now(), key)?.stamp
+    return stamp ? { ...state, key, stamp } : undefined
   }
 
   /**
@@ -267,14 +283,21 @@ export class Counts {
       this.onNews?.(key)
       return
     }
-    if (setAt > ownSetAt) this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
+    const endsAt = now + resetAfterMs
+    if (setAt > ownSetAt) {
+      const window = this.entries.get(now, key)
+      this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
+      // Our window counts requests from after that reset, so keep it, unless a longer ban has come.
+      if (window !== undefined && window.stamp >= setAt && window.endsAt >= endsAt)
+        this.entries.set(now, key, { ...window, setAt })
+    }
     // Versions are only comparable if each is at least its count. Releases up to 0.5 break that
     // rule, because they add 1 to the version whatever the cost.
     const version = Math.max(copy.version, count)
     const own = this.entries.get(now, key)
     if (resetAfterMs > 0 && version > (own?.version ?? 0)) {
       const limit = own?.limit ?? UNKNOWN
-      this.entries.set(now, key, { count, endsAt: now + resetAfterMs, setAt, version, limit })
+      this.entries.set(now, key, { count, endsAt, setAt, stamp: setAt, version, limit })
     } else if (count > (own?.count ?? count)) this.onNews?.(key)
   }
 

@@ -1,8 +1,10 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
+import { Counts } from '../../src/limiter/counts.ts'
 import { Limiters } from '../../src/limiter/limiters.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
+import { nodeParts } from '../support/node-parts.ts'
 import { hosts } from './hosts.ts'
 
 const LIMIT = 5
@@ -284,4 +286,117 @@ it('a process sends its peers no rate limit messages until a limiter is created'
   expect(senders.size).toBe(0)
   all[0].cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
   expect([...senders]).toEqual([all[0].name])
+})
+
+describe.each([2, 3])('among %i processes, while the owner of a key is away for 12 s,', (size) => {
+  /** Resets all keys, takes the first process away, and uses up their limits at the second. */
+  async function usedUpDuring(outage, seconds = 0) {
+    const { world, all, each } = await start(flexible, Array(size).fill(0))
+    const [away, b] = all
+    await each((key) => b.limits.delete(key))
+    await world.advance(1_000 + 1_000 * seconds)
+    const end = outage === 'cut' ? world.partition([away]) : () => undefined
+    if (outage === 'pause') away.pause(12_000)
+    await world.advance(10_000)
+    await each((key) => calls['five requests'](b.limits, key))
+    await world.advance(1_000)
+    const comeBack = async () => {
+      await world.advance(1_000)
+      end()
+    }
+    return { world, all, each, comeBack }
+  }
+
+  it.each([
+    ['pause', 0],
+    ['pause', 120],
+    ['cut', 0],
+    ['cut', 120],
+  ])(
+    'a limit that is used up during the %s outlasts a reset from %i s before',
+    async (...given) => {
+      const { world, all, each, comeBack } = await usedUpDuring(...given)
+      await comeBack()
+      await world.advance(15_000)
+      for (const process of all) expect(await each(countAt(process))).toEqual([LIMIT])
+    },
+  )
+
+  it.each(['pause', 'cut'])(
+    'a limit that is used up during the %s lasts, although all processes keep reading it',
+    async (outage) => {
+      const { world, all, each, comeBack } = await usedUpDuring(outage)
+      await comeBack()
+      for (let step = 0; step < 1_000; step++) {
+        for (const { limits } of all) void limits.get(keys[step % keys.length])
+        await world.advance(10)
+      }
+      for (const process of all) expect(await each(countAt(process))).toEqual([LIMIT])
+    },
+  )
+
+  it('a later reset at the owner that is cut off still clears its keys', async () => {
+    const { world, all, each, comeBack } = await usedUpDuring('cut')
+    await each((key) => all[0].limits.delete(key))
+    await comeBack()
+    await world.advance(15_000)
+    for (const process of all) expect(await each(countAt(process))).toEqual([0])
+  })
+})
+
+describe("a count of 20 from a process that missed the owner's reset", () => {
+  const key = 'logins\nclient'
+  const clock = { now: () => 0, wallNow: () => 0 }
+  const add = { key, operation: 'add', cost: 20, limit: Infinity, hostLimit: LIMIT, windowMs: 60 }
+  const transfers = {
+    'gets the copy of the owner'(owner, other) {
+      other.merge(owner.copy(key))
+      return other
+    },
+    'reports to the owner'(owner, other) {
+      owner.restore(other.usedUpTally(key))
+      return owner
+    },
+  }
+
+  it.each([
+    ['is below the limit', (counts) => counts.take({ ...add, hostLimit: 21 })],
+    ['follows a reset that it knows', (counts) => counts.take({ ...add, operation: 'set' })],
+    [
+      'was handed to it, so that its age is unknown',
+      (counts) => {
+        counts.merge({ key, count: 20, resetAfterMs: 60, keepMs: 60, setAt: 0, version: 20 })
+        counts.take(add)
+      },
+    ],
+  ])('is not reported beside its copy if it %s', (_, count) => {
+    const counts = new Counts(clock, nodeParts(clock).memory.shares.limiters)
+    count(counts)
+    expect(counts.usedUpTally(key)).toBeUndefined()
+  })
+
+  it('brings its own end to a window that the owner has not used up', () => {
+    const [owner, other] = [0, 1].map(
+      () => new Counts(clock, nodeParts(clock).memory.shares.limiters),
+    )
+    owner.take({ ...add, cost: 1, windowMs: 900 })
+    other.take({ ...add, at: 2 })
+    owner.restore(other.usedUpTally(key))
+    expect(owner.keyStateOf(key)).toMatchObject({ count: 20, resetAfterMs: 60 })
+  })
+
+  describe.each(Object.keys(transfers))('when that process %s,', (transfer) => {
+    it.each([
+      ['outlasts an earlier reset', { operation: 'delete', cost: 0, at: 1 }, 60],
+      ['is cleared by a later reset', { operation: 'delete', cost: 0, at: 3 }, undefined],
+      ['does not shorten a ban', { operation: 'set', cost: 6, windowMs: 900, at: 1 }, 900],
+    ])('%s', (_, reset, refusedMs) => {
+      const [owner, other] = [0, 1].map(
+        () => new Counts(clock, nodeParts(clock).memory.shares.limiters),
+      )
+      owner.take({ ...add, ...reset })
+      other.take({ ...add, at: 2 })
+      expect(transfers[transfer](owner, other).keyStateOf(key)?.resetAfterMs).toBe(refusedMs)
+    })
+  })
 })

@@ -263,7 +263,13 @@ export class CountHandover<Copy extends Keyed> {
     // legacy protocol, whose request would overwrite the owner's count instead of merging with it.
     if (!peers.isKnown(owner)) return false
     if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
-    if (peers.remembers(owner)) this.remember(copies, peers.instanceOf(owner))
+    if (peers.remembers(owner)) {
+      this.remember(copies, peers.instanceOf(owner))
+      // An owner that was away may return with a reset from before these keys used up their limits.
+      const usedUp = copies.flatMap(({ key }) => this.table.usedUpTally?.(key) ?? [])
+      if (usedUp.length > 0)
+        peers.send([owner], peers.handlers.restore, encode(this.seen.codec, usedUp))
+    }
     const data = encode(this.kind.copies, copies)
     this.receivers.add(owner)
     const isStored = await peers.transfer(owner, peers.handlers.store, data, STORE_MS)

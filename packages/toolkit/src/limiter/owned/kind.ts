@@ -32,6 +32,11 @@ export interface Table<Take, Result, Copy> {
    * newer.
    */
   restore(tally: Tally): void
+  /**
+   * Returns a report for `restore` if the key has used up its limit, and this process knows of no
+   * reset. An owner that remembers a reset ignores the key's `Copy`, which does not show its age.
+   */
+  usedUpTally?(key: string): Tally | undefined
   copy(key: string): Copy | undefined
   /** Merges an entry from another process. The same copy may arrive twice, or after a newer one. */
   merge(copy: Copy): void
