@@ -249,9 +249,10 @@ export class Counts {
 
   usedUpTally(key: string): Tally | undefined {
     const state = this.keyStateOf(key)
-    if (state?.isUsedUp !== true || state.setAt !== 0) return undefined
-    const stamp = this.entries.get(this.clock.now(), key)?.stamp
-    return stamp ? { ...state, key, stamp } : undefined
+    const { stamp = 0, limit = 0 } = this.entries.get(this.clock.now(), key) ?? {}
+    if (state?.isUsedUp !== true || state.setAt !== 0 || stamp === 0) return undefined
+    // A count above the limit could replace a ban at the owner, and so shorten it.
+    return { ...state, key, stamp, count: limit }
   }
 
   /**
@@ -283,12 +284,12 @@ export class Counts {
       this.onNews?.(key)
       return
     }
-    const endsAt = now + resetAfterMs
     if (setAt > ownSetAt) {
       const window = this.entries.get(now, key)
       this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
-      // Our window counts requests from after that reset, so keep it, unless a longer ban has come.
-      if (window !== undefined && window.stamp >= setAt && window.endsAt >= endsAt)
+      // Our window counts requests from after that reset, so keep it if it has the higher count. A ban
+      // always replaces it.
+      if (window && window.stamp >= setAt && count < Math.min(window.count, window.limit))
         this.entries.set(now, key, { ...window, setAt })
     }
     // Versions are only comparable if each is at least its count. Releases up to 0.5 break that
@@ -297,6 +298,7 @@ export class Counts {
     const own = this.entries.get(now, key)
     if (resetAfterMs > 0 && version > (own?.version ?? 0)) {
       const limit = own?.limit ?? UNKNOWN
+      const endsAt = now + resetAfterMs
       this.entries.set(now, key, { count, endsAt, setAt, stamp: setAt, version, limit })
     } else if (count > (own?.count ?? count)) this.onNews?.(key)
   }

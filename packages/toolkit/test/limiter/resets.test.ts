@@ -375,20 +375,32 @@ describe("a count of 20 from a process that missed the owner's reset", () => {
     expect(counts.usedUpTally(key)).toBeUndefined()
   })
 
-  it('brings its own end to a window that the owner has not used up', () => {
+  it.each([
+    ['keeps the end of a ban', 6, 900],
+    ['replaces the end of an open window', 1, 60],
+  ])('%s when a third process reports all of it', (_, cost, resetAfterMs) => {
+    const owner = new Counts(clock, nodeParts(clock).memory.shares.limiters)
+    owner.take({ ...add, operation: 'set', cost, windowMs: 900, at: 1 })
+    owner.restore({ key, count: 20, resetAfterMs: 60, isBlocked: false, isUsedUp: true, stamp: 2 })
+    expect(owner.keyStateOf(key)).toMatchObject({ count: 20, resetAfterMs })
+  })
+
+  it('does not replace a higher count of the owner once it has been refunded', () => {
     const [owner, other] = [0, 1].map(
       () => new Counts(clock, nodeParts(clock).memory.shares.limiters),
     )
-    owner.take({ ...add, cost: 1, windowMs: 900 })
+    owner.take({ ...add, operation: 'set', cost: 3, at: 1 })
     other.take({ ...add, at: 2 })
-    owner.restore(other.usedUpTally(key))
-    expect(owner.keyStateOf(key)).toMatchObject({ count: 20, resetAfterMs: 60 })
+    other.take({ ...add, cost: -20, at: 3 })
+    other.merge(owner.copy(key))
+    expect(other.keyStateOf(key).count).toBe(3)
   })
 
   describe.each(Object.keys(transfers))('when that process %s,', (transfer) => {
     it.each([
       ['outlasts an earlier reset', { operation: 'delete', cost: 0, at: 1 }, 60],
       ['is cleared by a later reset', { operation: 'delete', cost: 0, at: 3 }, undefined],
+      ['does not lengthen a ban', { operation: 'set', cost: 6, windowMs: 15, at: 1 }, 15],
       ['does not shorten a ban', { operation: 'set', cost: 6, windowMs: 900, at: 1 }, 900],
     ])('%s', (_, reset, refusedMs) => {
       const [owner, other] = [0, 1].map(
