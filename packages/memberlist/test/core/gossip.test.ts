@@ -4,6 +4,7 @@ import { Keyring } from '../../src/wire/keyring.ts'
 import { HAS_CRC } from '../../src/wire/message-type.ts'
 import { alive, dead, ping, suspect } from './messages.ts'
 import { solo } from './solo.ts'
+import { World } from './world.ts'
 import type { NodeOptions, WorldNode } from './world-node.ts'
 
 const INTERVAL = 200
@@ -151,6 +152,22 @@ describe('the gossip timer', () => {
     bench.world.run(INTERVAL - 3)
     bench.me.engine.timerFired(bench.world.now, { kind: 'gossip' })
     expect(delays).toEqual([INTERVAL - 1, INTERVAL + 2])
+  })
+
+  it('does not repeat a round because of a rounding error in its phase', () => {
+    for (let seventh = 1; seventh <= 50; seventh++) {
+      const world = new World(seventh)
+      world.run(38_000 + seventh / 7)
+      // Without peers, the message stays queued.
+      const me = world.node('me')
+      const { setTimer } = me
+      me.setTimer = (timer, delayMs) => {
+        if (timer.kind === 'gossip') expect(delayMs).toBeGreaterThan(INTERVAL / 2)
+        setTimer.call(me, timer, delayMs)
+      }
+      world.run(60_000)
+      expect(me.core.counters.gossipRounds).toBeGreaterThanOrEqual(60_000 / INTERVAL - 1)
+    }
   })
 
   it('waits for the next round if a message is queued exactly at the time of a round', () => {

@@ -15,7 +15,7 @@ export class Gossip {
   private readonly targets: number[] = []
   private phase = 0
   private armed = false
-  private roundAt = 0
+  private roundAt = Number.NEGATIVE_INFINITY
 
   constructor(core: Core) {
     this.core = core
@@ -42,7 +42,9 @@ export class Gossip {
     // set for, or we would gossip twice in one interval.
     const earlyMs = Math.max(0, this.roundAt - now)
     const into = (now + earlyMs - this.phase) % interval
-    const delayMs = earlyMs + (into < 0 ? -into : interval - into)
+    let delayMs = earlyMs + (into < 0 ? -into : interval - into)
+    // Rounding can make the previous round look still ahead. A virtual clock would then stand still.
+    if (now + delayMs < this.roundAt + interval / 2) delayMs += interval
     this.roundAt = now + delayMs
     effects.setTimer(GOSSIP, delayMs)
   }
