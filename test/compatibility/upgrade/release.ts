@@ -18,6 +18,7 @@ export const RELEASES: Readonly<Record<string, string>> = {
   '0.11': 'b9683f9c',
   '0.12': '7a27566d',
   '0.13': '2f521da8',
+  '0.14': '290af48d',
 }
 
 const newestFirst = Object.keys(RELEASES).reverse()
