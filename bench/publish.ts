@@ -39,7 +39,7 @@ if (benchmark === 'throughput') {
   writeFileSync(at('docs/images/throughput.svg'), chart)
 }
 rewrite('docs/benchmarks.md', (name) => sections.get(name))
-rewrite('docs/internals/costs.md', (name) => sections.get(name))
+rewrite('bench/costs.md', (name) => sections.get(name))
 rewrite('README.md', (_name, former) => headlineTable('en', former, benchmark, results))
 rewrite('README.zh-CN.md', (_name, former) => headlineTable('zh', former, benchmark, results))
 console.log(`Published the figures of ${benchmark}.`)

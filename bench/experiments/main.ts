@@ -7,7 +7,7 @@ import { experiments } from './all.ts'
 import type { Context, Evidence, Experiment, MeasureTask } from './experiment.ts'
 import { evidenceMarkdown, withEvidence } from './page.ts'
 
-// Every table and plot of docs/internals/evidence.md:
+// Every table and plot of bench/evidence.md:
 //   npm run evidence                  all of them, three hours of processor time
 //   npm run evidence -- NAME …        some
 //   npm run evidence -- --full        as many runs as published: many hours
@@ -84,12 +84,12 @@ function show(experiment: Experiment, evidence: Evidence, cpuSeconds: number): v
 }
 
 function keep(experiment: Experiment, evidence: Evidence): void {
-  mkdirSync(new URL('docs/images/', root), { recursive: true })
+  mkdirSync(new URL('bench/images/', root), { recursive: true })
   for (const { name, chart } of evidence.charts) {
     const svg = chartSvg(chart, { standalone: true })
-    writeFileSync(new URL(`docs/images/${name}.svg`, root), `${svg}\n`)
+    writeFileSync(new URL(`bench/images/${name}.svg`, root), `${svg}\n`)
   }
-  const page = new URL('docs/internals/evidence.md', root)
+  const page = new URL('bench/evidence.md', root)
   const text = evidenceMarkdown(experiment, evidence, values.full)
   writeFileSync(page, withEvidence(readFileSync(page, 'utf8'), experiment.name, text))
 }

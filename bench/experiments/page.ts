@@ -15,7 +15,7 @@ export function evidenceMarkdown(
     line(headings.map(() => '---')),
     ...rows.map(line),
     '',
-    ...charts.flatMap(({ name: file, chart }) => [`![${chart.title}](../images/${file}.svg)`, '']),
+    ...charts.flatMap(({ name: file, chart }) => [`![${chart.title}](images/${file}.svg)`, '']),
     `\`npm run evidence -- ${name}${isFull ? ' --full' : ''}\`: ${size}.`,
   ].join('\n')
 }

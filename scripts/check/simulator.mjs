@@ -1,7 +1,7 @@
 import { simulatorPage } from '../docs/simulator-outputs.mjs'
 import { outcome, run } from './commands.mjs'
 
-/** The short form of what docs/internals/evidence.md claims. */
+/** The short form of what bench/evidence.md claims. */
 export async function evidence() {
   const { code } = await run('npm', ['run', 'evidence', '--', '--short'])
   return outcome(code === 0)

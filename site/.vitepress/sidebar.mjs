@@ -161,8 +161,6 @@ const menu = [
       ['docs/internals/links.md', 'Links', '链路'],
       ['docs/internals/leases.md', 'Leases', '租约'],
       ['docs/internals/kv.md', 'Replication and storage', '复制与存储'],
-      ['docs/internals/costs.md', 'Costs of single features', '各项功能的开销'],
-      ['docs/internals/evidence.md', 'Experiments', '实验'],
     ],
   ],
 ]
