@@ -59,7 +59,8 @@ for (const [path, text] of values.from === undefined ? callTables(exported, root
 if (gone.length > 0) {
   const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
   const [, version, commit] = /^## (\d+\.\d+\.\d+) (?:\((\w+)\))?/m.exec(changelog) ?? []
-  console.error(`If a release has these names, bring them back and mark them @deprecated.
+  console.error(`If the last release has these names, bring them back, or add the step to docs/upgrading.md
+and delete their lines from the report.
 If they were added since the last release, rebuild the report from that release's:
   git checkout ${commit ?? `v${version}`} -- test/compatibility/surface.txt && npm run surface -- --write`)
   process.exitCode = 1

@@ -1,8 +1,7 @@
 // Node, Bun and Deno in one cluster with a key.
 import { expect, it } from 'vitest'
-import { createNetwork, type Host, startMember } from '../../support/index.ts'
+import { createNetwork, type Host } from '../../support/index.ts'
 import { untilWatched } from '../../support/watches.ts'
-import { buildRelease, RELEASES } from '../upgrade/release.ts'
 import { Fixture, type Runtime } from './runtimes.ts'
 
 const MIXED = ['Node 20', 'Bun', 'Deno'] as const
@@ -116,25 +115,6 @@ it.for(MIXED)(
     }
   },
 )
-
-it('processes on Bun and Deno warn when they cannot connect to a member that runs an earlier release', async () => {
-  const checkout = await buildRelease(RELEASES['0.2'])
-  const network = await createNetwork()
-  const [oldHost, ...hosts] = network.publish(network.hosts(4))
-  await startMember({ host: oldHost, checkout, options: { name: 'old' } })
-  const [node, ...others] = await Promise.all(MIXED.map((each, index) => start(each, hosts[index])))
-  await node.call('publish', 1)
-  for (const each of others) {
-    await expect
-      .poll(async () => (await each.call('health')).reasons)
-      .toContainEqual({
-        code: 'link-unreachable',
-        message: expect.stringMatching(/^old at \S+ runs hearsay 0.3 or earlier.*Upgrade/),
-      })
-  }
-  await expect.poll(async () => (await node.call('view')).members).toContain('old')
-  await expect(node.call('ask', 'old', 1)).rejects.toThrow('Nothing handles "size" at old')
-})
 
 it('a process with another key receives no data, on any runtime', async () => {
   const network = await createNetwork()

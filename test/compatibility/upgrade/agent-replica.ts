@@ -39,7 +39,7 @@ export class AgentReplica extends Replica {
     await super.stop()
   }
 
-  /** Today's `kv export` must work against the agents of earlier releases too. */
+  /** Today's `kv export` must work against the agents of the last release too. */
   async contents() {
     const stdout = await run([...hearsayOf(), 'kv', 'export', '--http', this.process.http])
     const lines = stdout

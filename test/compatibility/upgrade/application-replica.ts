@@ -3,16 +3,11 @@ import { type Event, only, type Report } from './history.ts'
 import { envOf, Replica } from './replica.ts'
 
 export interface ApplicationOptions {
-  /** The release 0.1 has no locks. */
-  readonly locks?: boolean
-  /** Objects and streams came with 0.3. */
-  readonly objects?: boolean
   readonly postgresUrl?: string
 }
 
 export class ApplicationReplica extends Replica {
   protected readonly process: Program
-  private readonly options: ApplicationOptions
 
   constructor(
     id: string,
@@ -22,7 +17,6 @@ export class ApplicationReplica extends Replica {
     options: ApplicationOptions,
   ) {
     super(id, history)
-    this.options = options
     const args = [JSON.stringify({ checkout, name: id, join, ...options })]
     const file = new URL('application.mjs', import.meta.url)
     this.process = new Program(file, { name: id, args, env: envOf(history) })
@@ -44,8 +38,8 @@ export class ApplicationReplica extends Replica {
       ...this.lacks(recent, 'heard', peers),
       ...this.lacks(recent, 'answered', peers),
       ...this.lacks(recent, 'present', peers),
-      ...(this.options.locks ? this.lacks(recent, 'locked') : []),
-      ...(this.options.objects ? this.missingObjectWork(recent, peers) : []),
+      ...this.lacks(recent, 'locked'),
+      ...this.missingObjectWork(recent, peers),
       ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
       ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),
     ]

@@ -4,14 +4,14 @@ import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { useObjects, useStreams } from './objects-and-streams.mjs'
 
-const { checkout, name, join, locks, objects, postgresUrl } = JSON.parse(process.argv[2])
+const { checkout, name, join, postgresUrl } = JSON.parse(process.argv[2])
 const load = createRequire(`${checkout}/packages/toolkit/package.json`)
 const { joinCluster } = load('hearsay')
 const report = (type, fields) => console.log(JSON.stringify({ type, ...fields }))
 const nowMs = () => Number(process.hrtime.bigint()) / 1e6
 const JOB_MS = 200
 
-// Some calls carry trace headers, which members of earlier releases must be spared.
+// Some calls carry trace headers, so that both releases meet calls with and without them.
 let calls = 0
 for (const call of ['publish', 'ask']) {
   channel(`tracing:hearsay:${call}:start`).subscribe(({ headers }) => {
@@ -82,8 +82,8 @@ function tolerate(error) {
 
 const application = { cluster, report, nowMs, repeat, tolerate, isStopping: () => isStopping }
 void Promise.all([
-  objects && useObjects(application),
-  objects && useStreams(application),
+  useObjects(application),
+  useStreams(application),
   repeat(0, async () => {
     // All processes wake together, as with cron.
     await sleep(JOB_MS - (Date.now() % JOB_MS))
@@ -91,7 +91,7 @@ void Promise.all([
   }),
   // Earlier processes won these, so the claims must have been handed on from release to release.
   repeat(50, claim),
-  locks && repeat(20, () => cluster.lock('ledger', holdLock).catch(tolerate)),
+  repeat(20, () => cluster.lock('ledger', holdLock).catch(tolerate)),
   // One turn has messages of several topics, since they may share a frame.
   repeat(40, async (round) => {
     const number = 2 * round
@@ -109,7 +109,7 @@ void Promise.all([
     report('deleted', { key })
   }),
   repeat(200, async () => {
-    for (const { code, message } of cluster.health?.().reasons ?? []) {
+    for (const { code, message } of cluster.health().reasons) {
       if (code === 'coordinator-differs') throw new Error(message)
     }
     for (const { key } of room.list()) report('present', { from: key })

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { build } from 'rolldown'
 import { expect, it } from 'vitest'
 import { eventually, root, startProgram, temporaryFolder } from '../../support/index.ts'
-import { LAST_RELEASE, RELEASES } from './release.ts'
+import { LAST_RELEASE } from './release.ts'
 
 const PROGRAM = new URL('burst-members.mjs', import.meta.url)
 const NUMBERS = Array.from({ length: 1_000 }, (_, number) => number)
@@ -11,7 +11,7 @@ const NUMBERS = Array.from({ length: 1_000 }, (_, number) => number)
 async function libraryOf(release: string) {
   if (release === 'today') return `${root}/packages/memberlist/dist/index.js`
   const folder = temporaryFolder()
-  const sources = `${RELEASES[release]}:packages/memberlist/src`
+  const sources = `${LAST_RELEASE.commit}:packages/memberlist/src`
   const input = execFileSync('git', ['archive', sources], { cwd: root, maxBuffer: 2 ** 30 })
   execFileSync('tar', ['-x'], { cwd: folder, input })
   const file = `${folder}/library.mjs`
@@ -27,12 +27,9 @@ async function libraryOf(release: string) {
 
 const start = async (release: string) => startProgram(PROGRAM, { args: [await libraryOf(release)] })
 
-// 0.7 is the last release that takes only 256 streams, and that opens all of a burst at once.
 it.each([
-  [20, 'today', '0.7'],
-  [1, '0.7', 'today'],
-  [20, 'today', LAST_RELEASE],
-  [1, LAST_RELEASE, 'today'],
+  [20, 'today', 'last'],
+  [1, 'last', 'today'],
 ])(
   'each message arrives exactly once when %i senders (release: %s) send a burst to one member (release: %s)',
   async (senders, from, to) => {

@@ -1,13 +1,11 @@
-// MySQL, MariaDB and MongoDB, which came with 0.4: what releases stored, and their processes beside today's.
+// MySQL, MariaDB and MongoDB: what releases stored, and the last release's processes beside today's.
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { IS_ALL } from '../../support/variants.ts'
+import { IS_ALL, slowIt } from '../../support/variants.ts'
 import { type Database, engines, JOB_RUN, startHolder } from './databases.ts'
-import { buildReader, releasesSince } from './release.ts'
-import { CLAIMS } from './stored.ts'
+import { buildLastRelease } from './release.ts'
+import { CLAIMS, fixtureOf, releasesWith } from './stored.ts'
 
-const releases = releasesSince('0.4')
 // MariaDB has the format of MySQL.
 const chosen = engines.filter(({ engine }) => IS_ALL || engine !== 'MariaDB')
 
@@ -17,14 +15,12 @@ describe.each(chosen)('With $engine as the coordinator,', ({ file, start }) => {
     newDatabase = await start()
   })
 
-  it.each(releases)(
+  it.each(releasesWith(file))(
     'the current release keeps the claims, jobs, leases, tokens and store identity that release %s wrote',
     async (release) => {
-      const checkout = await buildReader(release)
+      const checkout = await buildLastRelease()
       const database = await newDatabase()
-      const url = await database.load(
-        readFileSync(join(import.meta.dirname, `fixtures/${release}.0`, file), 'utf8'),
-      )
+      const url = await database.load(readFileSync(fixtureOf(release, file), 'utf8'))
       await database.refresh()
       const stored = (await database.dump()).split('\n')
       const tokenIn = (row: RegExp) =>
@@ -54,10 +50,10 @@ describe.each(chosen)('With $engine as the coordinator,', ({ file, start }) => {
   )
 
   // Without `--all`, releases run side by side only on PostgreSQL, in deploys.suite.ts.
-  it.each(IS_ALL ? releases : [])(
-    'a process of release %s shares claims, locks, singletons and job records with a process of the current release',
-    async (release) => {
-      const checkout = await buildReader(release)
+  slowIt(
+    'a process of the last release shares claims, locks, singletons and job records with a process of the current release',
+    async () => {
+      const checkout = await buildLastRelease()
       const { url } = await newDatabase()
       const old = await startHolder('old', url, checkout)
       await old.call('singleton', 'outbox')

@@ -14,11 +14,10 @@ import {
   wrongCalls,
   wrongKeys,
 } from './history.ts'
-import { buildRelease, RELEASES } from './release.ts'
+import { buildLastRelease } from './release.ts'
 import type { Replica } from './replica.ts'
 
-/** A key of `RELEASES`, or 'head'. */
-type Version = string
+type Version = 'last' | 'head'
 type Create = (slot: string, label: string, ...rest: [Event[], string, string[]]) => Replica
 
 interface Rollout {
@@ -27,9 +26,6 @@ interface Rollout {
   /** A new process is ready before the one that it replaces is stopped. */
   readonly surge?: boolean
 }
-
-const checkoutOf = async (version: Version) =>
-  version === 'head' ? root : buildRelease(RELEASES[version])
 
 export function applications(options: ApplicationOptions = {}): Create {
   return (slot, label, ...rest) => new ApplicationReplica(`${slot}-${label}`, ...rest, options)
@@ -40,24 +36,21 @@ export function agents({ hasDisks }: { hasDisks: boolean }): Create {
   return (slot, label, ...rest) => new AgentReplica(`${slot}/${label}`, ...rest, data)
 }
 
-export const thereAndBack = (release: Version): Rollout[] => [
+export const thereAndBack: Rollout[] = [
   { to: 'head', slots: 'abc' },
-  { to: release, slots: 'cba' },
+  { to: 'last', slots: 'cba' },
 ]
 
 /** The oldest processes decide claims, so each direction runs oldest first and newest first. */
-export const inEveryOrder = (release: Version): Rollout[] => [
-  ...thereAndBack(release),
+export const inEveryOrder: Rollout[] = [
+  ...thereAndBack,
   { to: 'head', slots: 'abc', surge: true },
-  { to: release, slots: 'abc', surge: true },
+  { to: 'last', slots: 'abc', surge: true },
 ]
 
-/** Starts the slots a, b and c on `from`, rolls them, and checks every promise. */
-export async function deploy(create: Create, from: Version, rollouts: Rollout[]) {
-  const checkouts = {}
-  for (const version of [from, ...rollouts.map(({ to }) => to)]) {
-    checkouts[version] ??= await checkoutOf(version)
-  }
+/** Starts the slots a, b and c on the last release, rolls them, and checks every promise. */
+export async function deploy(create: Create, rollouts: Rollout[]) {
+  const checkouts = { head: root, last: await buildLastRelease() }
   const history: Event[] = []
   const running = new Set<Replica>()
   const start = async (slot: string, version: Version) => {
@@ -67,7 +60,7 @@ export async function deploy(create: Create, from: Version, rollouts: Rollout[])
     await replica.start()
     running.add(replica)
   }
-  for (const slot of 'abc') await start(slot, from)
+  for (const slot of 'abc') await start(slot, 'last')
   await allWork([...running], history)
   for (const { to, slots, surge } of rollouts) {
     for (const slot of slots) {

@@ -1,8 +1,7 @@
 // `doctor` during a rolling upgrade: either release's command line against either agent.
 import { expect, it } from 'vitest'
 import { hearsayOf, Process, startAgent, until } from '../../support/index.ts'
-import { variants } from '../../support/variants.ts'
-import { buildRelease, LAST_RELEASE, RELEASES } from './release.ts'
+import { buildLastRelease } from './release.ts'
 
 async function doctor(hearsay, agent) {
   const command = new Process([...hearsay, 'doctor', '--http', agent.http, '--output', 'table'])
@@ -13,38 +12,32 @@ async function viewOf(agent) {
   return await (await agent.fetch('/v1/view')).json()
 }
 
-// The command of 0.3 rejects every verdict that has a subject, as those of all later agents may.
-it.for(variants(LAST_RELEASE, '0.9', '0.6', '0.4'))(
-  'doctor works in a cluster with members of release %s',
-  async (release) => {
-    const [older, current] = [hearsayOf(await buildRelease(RELEASES[release])), hearsayOf()]
-    const [old, withNotice, withVerdict] = await Promise.all([
-      startAgent(['--name', 'old'], { hearsay: older }),
-      startAgent(['--name', 'new', '--join', '127.0.0.1:1']),
-      startAgent(['--name', 'mistyped']),
-    ])
-    const body = JSON.stringify({ addresses: [old.http] })
-    const headers = { 'content-type': 'application/json' }
-    await withVerdict.fetch('/v1/join', { method: 'POST', headers, body })
-    await until('a verdict', async () => (await viewOf(withVerdict)).verdicts.length === 1)
-    await until('a notice', async () => (await viewOf(withNotice)).notices.length === 1)
-    // The commands before 0.10 ignore notices.
-    const notice = release === LAST_RELEASE ? 'new has reached none of the join addresses' : 'alone'
-    expect(await Promise.all([doctor(older, withVerdict), doctor(older, withNotice)])).toEqual([
-      [1, expect.stringContaining('mistyped has reached none of the join addresses')],
-      [0, expect.stringContaining(notice)],
-    ])
+it('doctor works in a cluster with members of the last release', async () => {
+  const [older, current] = [hearsayOf(await buildLastRelease()), hearsayOf()]
+  const [old, withNotice, withVerdict] = await Promise.all([
+    startAgent(['--name', 'old'], { hearsay: older }),
+    startAgent(['--name', 'new', '--join', '127.0.0.1:1']),
+    startAgent(['--name', 'mistyped']),
+  ])
+  const body = JSON.stringify({ addresses: [old.http] })
+  const headers = { 'content-type': 'application/json' }
+  await withVerdict.fetch('/v1/join', { method: 'POST', headers, body })
+  await until('a verdict', async () => (await viewOf(withVerdict)).verdicts.length === 1)
+  await until('a notice', async () => (await viewOf(withNotice)).notices.length === 1)
+  expect(await Promise.all([doctor(older, withVerdict), doctor(older, withNotice)])).toEqual([
+    [1, expect.stringContaining('mistyped has reached none of the join addresses')],
+    [0, expect.stringContaining('new has reached none of the join addresses')],
+  ])
 
-    await new Process([...current, 'join', old.gossip, '--http', withNotice.http]).ended
-    for (const agent of [old, withNotice]) {
-      await until('both agents report, and are ready', async () => {
-        const { sees, notices = [] } = await viewOf(agent)
-        return Object.keys(sees).length === 2 && notices.length === 0
-      })
-    }
-    expect(await Promise.all([doctor(current, old), doctor(older, withNotice)])).toEqual([
-      [0, 'All 2 members are heard.'],
-      [0, 'All 2 members are heard.'],
-    ])
-  },
-)
+  await new Process([...current, 'join', old.gossip, '--http', withNotice.http]).ended
+  for (const agent of [old, withNotice]) {
+    await until('both agents report, and are ready', async () => {
+      const { sees, notices = [] } = await viewOf(agent)
+      return Object.keys(sees).length === 2 && notices.length === 0
+    })
+  }
+  expect(await Promise.all([doctor(current, old), doctor(older, withNotice)])).toEqual([
+    [0, 'All 2 members are heard.'],
+    [0, 'All 2 members are heard.'],
+  ])
+})

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 import { createNetwork, eventually, root, startMember } from '../../support/index.ts'
-import { slowIt, variants } from '../../support/variants.ts'
-import { buildRelease, RELEASES, releasesSince } from './release.ts'
+import { buildLastRelease } from './release.ts'
 
 /** Gives the process functions that count each key once, in a limiter and in Nest's throttler. */
 async function prepare(cluster, checkout) {
@@ -22,11 +21,11 @@ async function prepare(cluster, checkout) {
   }
   const hit = (key, limit) => storage.increment(key, 600_000, limit, 600_000, `limit ${limit}`)
   globalThis.taken = (round) => distinct(round, async (key) => (await store.get(key)).totalHits)
-  // A take waits 50 ms for the owner. The throttler of 0.3 waits 250 ms, and later ones 500.
+  // A take waits 50 ms for the owner. The throttler waits 500 ms.
   globalThis.take = timed(45, async (round) => {
     await distinct(round, (key) => store.increment(key))
   })
-  globalThis.hit = timed(245, async (round) => ({
+  globalThis.hit = timed(495, async (round) => ({
     hits: await distinct(round, async (key) => (await hit(key, 100)).totalHits),
     blocked: await distinct(round, async (key) => (await hit(key, 1)).isBlocked),
   }))
@@ -34,7 +33,7 @@ async function prepare(cluster, checkout) {
 
 /**
  * Counts each key once more. On a busy machine the caller may count alone, and while a key moves,
- * that call can be lost, or be counted twice by 0.6 and earlier. So a slow call starts with new keys.
+ * that call can be lost. So a slow call starts with new keys.
  */
 function countInTime(member, call: 'take' | 'hit', keys: { round: number; count: number }) {
   return eventually(`a ${call} in time`, async () => {
@@ -46,39 +45,36 @@ function countInTime(member, call: 'take' | 'hit', keys: { round: number; count:
   })
 }
 
-it.each(variants(...releasesSince('0.5'), '0.3'))(
-  'a rate limiter keeps its counts and blocked keys through a rolling upgrade from %s, and through the rollback',
-  async (release) => {
-    const [network, old] = await Promise.all([createNetwork(), buildRelease(RELEASES[release])])
-    const start = async (checkout: string) => {
-      const member = await startMember({ host: network.publish(network.hosts(1))[0], checkout })
-      await member.run(prepare, checkout)
-      return member
+it('a rate limiter keeps its counts and blocked keys through a rolling upgrade from the last release, and through the rollback', async () => {
+  const [network, old] = await Promise.all([createNetwork(), buildLastRelease()])
+  const start = async (checkout: string) => {
+    const member = await startMember({ host: network.publish(network.hosts(1))[0], checkout })
+    await member.run(prepare, checkout)
+    return member
+  }
+  const all = [await start(old), await start(old)]
+  const takes = { round: 0, count: 0 }
+  const hits = { round: 0, count: 0 }
+  const countEverywhere = async () => {
+    for (const member of all) {
+      // On a busy machine, a read that waits for 50 ms is answered by the caller.
+      await eventually('the counts', async () => {
+        const taken = await member.run((_, round) => globalThis.taken(round), takes.round)
+        expect(taken).toEqual([takes.count])
+      })
+      await countInTime(member, 'take', takes)
+      const seen = await countInTime(member, 'hit', hits)
+      expect(seen).toMatchObject({ hits: [hits.count], blocked: [hits.count > 1] })
     }
-    const all = [await start(old), await start(old)]
-    const takes = { round: 0, count: 0 }
-    const hits = { round: 0, count: 0 }
-    const countEverywhere = async () => {
-      for (const member of all) {
-        // On a busy machine, a read that waits for 50 ms is answered by the caller.
-        await eventually('the counts', async () => {
-          const taken = await member.run((_, round) => globalThis.taken(round), takes.round)
-          expect(taken).toEqual([takes.count])
-        })
-        await countInTime(member, 'take', takes)
-        const seen = await countInTime(member, 'hit', hits)
-        expect(seen).toMatchObject({ hits: [hits.count], blocked: [hits.count > 1] })
-      }
-    }
+  }
+  await countEverywhere()
+  for (const checkout of [root, root, old, old]) {
+    all.push(await start(checkout))
     await countEverywhere()
-    for (const checkout of [root, root, old, old]) {
-      all.push(await start(checkout))
-      await countEverywhere()
-      await all.shift().stop()
-      await countEverywhere()
-    }
-  },
-)
+    await all.shift().stop()
+    await countEverywhere()
+  }
+})
 
 /** Gives the process a function that makes a call of rate-limiter-flexible for each key. */
 function prepareFlexible(cluster, checkout) {
@@ -93,79 +89,48 @@ function prepareFlexible(cluster, checkout) {
   }
 }
 
-it.each(variants(...releasesSince('0.5')))(
-  'a rate limiter can reset and block keys in a cluster where one process runs %s',
-  async (release) => {
-    const [network, checkout] = await Promise.all([
-      createNetwork(),
-      buildRelease(RELEASES[release]),
-    ])
-    const hosts = network.publish(network.hosts(3))
-    const all = []
-    for (const from of [checkout, root, root]) {
-      all.push(await startMember({ host: hosts[all.length], checkout: from }))
-      await all.at(-1).run(prepareFlexible, from)
-    }
-    const [old, current, third] = all
-    const each = (member, ...args) => member.run((_, given) => globalThis.each(...given), args)
-    // On a busy machine, a read that waits for 50 ms is answered by the caller.
-    const expectCount = async (count: number, members = all) => {
-      for (const member of members) {
-        await eventually('the count', async () =>
-          expect(await each(member, 'get')).toEqual([count]),
-        )
-      }
-    }
-    for (const [one, other] of [
-      [old, current],
-      [current, old],
-    ]) {
-      await each(one, 'block', 600)
-      await expectCount(6)
-      await each(other, 'delete')
-      await expectCount(0)
-    }
-
-    // Both releases announce these calls to each other.
-    const stalled = third.run(() => {
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
-    })
-    await each(old, 'penalty', 1)
-    await each(current, 'penalty', 1)
-    await stalled
-    await expectCount(2)
-    expect(await Promise.all(all.map((member) => member.run((c) => c.stats().malformed)))).toEqual([
-      0, 0, 0,
-    ])
-    if (release === '0.5') return
-
-    // Each release gives the other what it has seen of the keys that a crashed process counted.
-    await third.kill()
-    await eventually('the failure', async () => {
-      for (const member of [old, current]) expect(await member.run((c) => c.members.length)).toBe(2)
-    })
-    await expectCount(2, [old, current])
-  },
-)
-
-slowIt('shares counts with a process of 0.1, and hands them over to it', async () => {
-  const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.1'])])
-  const [one, other] = network.publish(network.hosts(2))
-  const [old, current] = [
-    await startMember({ host: one, checkout }),
-    await startMember({ host: other }),
-  ]
-  const take = async (cluster, round) => {
-    const limiter = cluster.limiter('api', { limit: 100, windowMs: 600_000 })
-    const takes = [...'abcdefghijklmnop'].map((key) => limiter.take(key + round))
-    return [...new Set((await Promise.all(takes)).map(({ remaining }) => remaining))]
+it('a rate limiter can reset and block keys in a cluster where one process runs the last release', async () => {
+  const [network, checkout] = await Promise.all([createNetwork(), buildLastRelease()])
+  const hosts = network.publish(network.hosts(3))
+  const all = []
+  for (const from of [checkout, root, root]) {
+    all.push(await startMember({ host: hosts[all.length], checkout: from }))
+    await all.at(-1).run(prepareFlexible, from)
   }
-  let round = 0
-  // On a busy machine, a take that waits for 50 ms is counted by its caller.
-  await eventually('one count for both', async () => {
-    round++
-    expect([await old.run(take, round), await current.run(take, round)]).toEqual([[99], [98]])
+  const [old, current, third] = all
+  const each = (member, ...args) => member.run((_, given) => globalThis.each(...given), args)
+  // On a busy machine, a read that waits for 50 ms is answered by the caller.
+  const expectCount = async (count: number, members = all) => {
+    for (const member of members) {
+      await eventually('the count', async () => expect(await each(member, 'get')).toEqual([count]))
+    }
+  }
+  for (const [one, other] of [
+    [old, current],
+    [current, old],
+  ]) {
+    await each(one, 'block', 600)
+    await expectCount(6)
+    await each(other, 'delete')
+    await expectCount(0)
+  }
+
+  // Both releases announce these calls to each other.
+  const stalled = third.run(() => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
   })
-  await current.stop()
-  expect(await old.run(take, round)).toEqual([97])
+  await each(old, 'penalty', 1)
+  await each(current, 'penalty', 1)
+  await stalled
+  await expectCount(2)
+  expect(await Promise.all(all.map((member) => member.run((c) => c.stats().malformed)))).toEqual([
+    0, 0, 0,
+  ])
+
+  // Each release gives the other what it has seen of the keys that a crashed process counted.
+  await third.kill()
+  await eventually('the failure', async () => {
+    for (const member of [old, current]) expect(await member.run((c) => c.members.length)).toBe(2)
+  })
+  await expectCount(2, [old, current])
 })

@@ -4,14 +4,14 @@ import { randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { freePort, hearsayOf, root, startAgent, startMember, until } from '../../support/index.ts'
 import { slowIt, variants } from '../../support/variants.ts'
-import { buildRelease, LAST_RELEASE, RELEASES } from './release.ts'
+import { buildLastRelease } from './release.ts'
 
 const MIB = 1_048_576
 const key = randomBytes(32).toString('base64')
 const [senderName, receiverName, name] = ['s', 'r', 'n'].map((letter) => letter.repeat(255))
 
-describe.for(variants('this', LAST_RELEASE))('A member of release %s receives', (release) => {
-  const checkoutOf = async () => (release === 'this' ? root : buildRelease(RELEASES[release]))
+describe.for(variants('this', 'the last'))('A member of %s release receives', (release) => {
+  const checkoutOf = async () => (release === 'this' ? root : buildLastRelease())
 
   async function startAgents(...flags) {
     const hearsay = hearsayOf(await checkoutOf())

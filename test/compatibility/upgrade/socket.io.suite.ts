@@ -1,8 +1,7 @@
 import { io } from 'socket.io-client'
 import { expect, it } from 'vitest'
 import { defer, root, startMember } from '../../support/index.ts'
-import { variants } from '../../support/variants.ts'
-import { buildRelease, LAST_RELEASE, RELEASES } from './release.ts'
+import { buildLastRelease } from './release.ts'
 
 /** Starts a server whose clients join one room, and returns its port. */
 async function serve(cluster, checkout, room) {
@@ -16,25 +15,21 @@ async function serve(cluster, checkout, room) {
   return server.httpServer.address().port
 }
 
-it.each(variants(LAST_RELEASE, '0.1'))(
-  'the Socket.IO adapter lists all rooms in a cluster where one server runs %s',
-  async (release) => {
-    const checkouts = [root, root, await buildRelease(RELEASES[release])]
-    const members = []
-    const rooms = ['everyone']
-    for (const [index, checkout] of checkouts.entries()) {
-      const member = await startMember({ checkout })
-      const port = await member.run(serve, checkout, `room ${index}`)
-      const client = io(`http://127.0.0.1:${port}`, { transports: ['websocket'] })
-      defer(() => client.close())
-      await new Promise<void>((resolve) => client.once('connect', resolve))
-      members.push(member)
-      rooms.push(`room ${index}`, client.id)
-    }
-    // Only an upgraded server can tell of a room that none of its sockets is in.
-    await members[1].run(() => globalThis.adapter.addAll('no socket', new Set(['empty'])))
-    const allRooms = () =>
-      members[0].run(async () => [...(await globalThis.adapter.allRooms())].sort())
-    await expect.poll(allRooms).toEqual([...rooms, 'empty'].sort())
-  },
-)
+it('the Socket.IO adapter lists all rooms in a cluster where one server runs the last release', async () => {
+  const checkouts = [root, root, await buildLastRelease()]
+  const members = []
+  const rooms = ['everyone']
+  for (const [index, checkout] of checkouts.entries()) {
+    const member = await startMember({ checkout })
+    const port = await member.run(serve, checkout, `room ${index}`)
+    const client = io(`http://127.0.0.1:${port}`, { transports: ['websocket'] })
+    defer(() => client.close())
+    await new Promise<void>((resolve) => client.once('connect', resolve))
+    members.push(member)
+    rooms.push(`room ${index}`, client.id)
+  }
+  await members[1].run(() => globalThis.adapter.addAll('no socket', new Set(['empty'])))
+  const allRooms = () =>
+    members[0].run(async () => [...(await globalThis.adapter.allRooms())].sort())
+  await expect.poll(allRooms).toEqual([...rooms, 'empty'].sort())
+})

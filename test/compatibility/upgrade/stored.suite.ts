@@ -12,10 +12,17 @@ import {
   startPostgres,
   temporaryFolder,
 } from '../../support/index.ts'
-import { buildReader, releasesSince } from './release.ts'
-import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from './stored.ts'
-
-const releases = releasesSince('0.2')
+import { buildLastRelease } from './release.ts'
+import {
+  type Access,
+  CLAIMS,
+  fixtureOf,
+  KEYS,
+  LEASES_PATH,
+  readRecord,
+  releasesWith,
+  startHolder,
+} from './stored.ts'
 
 let kubernetes: Awaited<ReturnType<typeof startKubernetes>>
 beforeAll(async () => {
@@ -23,8 +30,8 @@ beforeAll(async () => {
 })
 
 // The releases take turns, since the fixtures and the servers have fixed ports.
-describe.each(releases)('With data written by release %s,', (release) => {
-  const fixture = (name: string) => join(import.meta.dirname, 'fixtures', `${release}.0`, name)
+describe.each(releasesWith('keys.ndjson'))('With data written by release %s,', (release) => {
+  const fixture = (name: string) => fixtureOf(release, name)
   const read = (name: string) => readFileSync(fixture(name), 'utf8')
 
   /** An export has every key, byte and expiry time. */
@@ -38,9 +45,9 @@ describe.each(releases)('With data written by release %s,', (release) => {
 
   /** A record that was not found would be created anew, and would not be established. */
   async function expectRecord(coordinator: Access) {
-    if (release === '0.2') return
+    if (release === '0.2.0') return
     const record = await readRecord(coordinator)
-    const { id } = await readRecord(coordinator, await buildReader(release))
+    const { id } = await readRecord(coordinator, await buildLastRelease())
     expect(record).toMatchObject({ id, isEstablished: true })
   }
 

@@ -1,9 +1,9 @@
-// PostgreSQL in the tests of every database, with a standby, and with a snapshot beside version 0.3.
+// PostgreSQL in the tests of every database, with a standby, and with a snapshot beside the last release.
 import { chownSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { findPostgres, type LocalPostgres } from '../../../scripts/testing/local-postgres.ts'
-import { buildRelease } from '../../compatibility/upgrade/release.ts'
+import { buildLastRelease } from '../../compatibility/upgrade/release.ts'
 import {
   defer,
   freePort,
@@ -87,29 +87,32 @@ const codesOf = (member: Member) =>
 const claim = (member: Member, key: string) =>
   member.run((cluster, name) => cluster.claim(name, { ttlMs: 600_000 }), key)
 
-slowIt('tells a snapshot from another name of the same server, beside version 0.3', async () => {
-  const checkout = await buildRelease('7a445c4')
-  const app = { ...appAt(server.url), HEARSAY_JOIN: addressOf(1) }
-  const start = (number: number, HEARSAY_COORDINATOR: string, more = {}) =>
-    startMember({ host: hostOf(number), env: { ...app, HEARSAY_COORDINATOR }, ...more })
-  const old = await start(1, server.url, { checkout })
-  expect(await claim(old, 'before')).toBe(true)
+slowIt(
+  'tells a snapshot from another name of the same server, beside the last release',
+  async () => {
+    const checkout = await buildLastRelease()
+    const app = { ...appAt(server.url), HEARSAY_JOIN: addressOf(1) }
+    const start = (number: number, HEARSAY_COORDINATOR: string, more = {}) =>
+      startMember({ host: hostOf(number), env: { ...app, HEARSAY_COORDINATOR }, ...more })
+    const old = await start(1, server.url, { checkout })
+    expect(await claim(old, 'before')).toBe(true)
 
-  const sameServer = await start(2, (await nameOf(server)).url)
-  await expect.poll(() => sameServer.run((cluster) => cluster.members.length)).toBe(2)
-  expect([await claim(sameServer, 'before'), await claim(sameServer, 'a')]).toEqual([false, true])
-  expect([await claim(old, 'a'), await codesOf(old), await codesOf(sameServer)]).toEqual([
-    false,
-    [],
-    [],
-  ])
-  expect(old.stderr + sameServer.stderr).not.toContain('same database')
+    const sameServer = await start(2, (await nameOf(server)).url)
+    await expect.poll(() => sameServer.run((cluster) => cluster.members.length)).toBe(2)
+    expect([await claim(sameServer, 'before'), await claim(sameServer, 'a')]).toEqual([false, true])
+    expect([await claim(old, 'a'), await codesOf(old), await codesOf(sameServer)]).toEqual([
+      false,
+      [],
+      [],
+    ])
+    expect(old.stderr + sameServer.stderr).not.toContain('same database')
 
-  const restored = await start(3, atPort(server.url, (await server.copy()).port))
-  await expect.poll(() => restored.run((cluster) => cluster.health().ready)).toBe(true)
-  expect([await claim(restored, 'b'), await claim(old, 'b')]).toEqual([false, true])
-  for (const each of [old, sameServer, restored]) {
-    await expect.poll(() => codesOf(each)).toEqual(['coordinator-differs'])
-  }
-  expect(await claim(sameServer, 'c')).toBe(true)
-})
+    const restored = await start(3, atPort(server.url, (await server.copy()).port))
+    await expect.poll(() => restored.run((cluster) => cluster.health().ready)).toBe(true)
+    expect([await claim(restored, 'b'), await claim(old, 'b')]).toEqual([false, true])
+    for (const each of [old, sameServer, restored]) {
+      await expect.poll(() => codesOf(each)).toEqual(['coordinator-differs'])
+    }
+    expect(await claim(sameServer, 'c')).toBe(true)
+  },
+)

@@ -1,9 +1,7 @@
 // What a real kernel tells of a dead process, and of a living one behind a firewall.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { buildRelease, RELEASES } from '../../compatibility/upgrade/release.ts'
 import { createNetwork, eventually, type Host, startMember } from '../../support/index.ts'
-import { slowIt } from '../../support/variants.ts'
 import { untilWatched } from '../../support/watches.ts'
 
 /** Probes and suspicion need 5 s at least. */
@@ -63,17 +61,6 @@ it('a kill and a segmentation fault are detected at once', async () => {
   expect(await crash(first, others)).toBeLessThan(EARLY_MS)
   await untilWatched(others[0].host, 1)
   expect(await crash(others[0], [others[1]], 'SIGSEGV')).toBeLessThan(EARLY_MS)
-})
-
-slowIt('there is no early verdict until the last process of 0.4 has left', async () => {
-  const checkout = await buildRelease(RELEASES['0.4'])
-  const [old, first, second, third] = await deploy([checkout, undefined, undefined, undefined])
-  await untilWatched(first.host, 2)
-  expect(await crash(first, [old, second, third])).toBeGreaterThan(4_000)
-  await old.run((cluster) => cluster.leave())
-  await expect.poll(() => third.run((cluster) => cluster.members.length)).toBe(2)
-  await untilWatched(second.host, 1)
-  expect(await crash(second, [third])).toBeLessThan(EARLY_MS)
 })
 
 it('a new process does not rerun a claimed job when a firewall briefly rejects its connections', async () => {

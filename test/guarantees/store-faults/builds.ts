@@ -10,7 +10,7 @@ import type { openStorage } from '../../../packages/kv/src/index.ts'
 import type * as Internal from '../../../packages/kv/src/internal.ts'
 import type { NativeStore } from '../../../packages/kv/src/stores/native-store.ts'
 import { sources } from '../../../scripts/typescript-hooks.mjs'
-import { LAST_RELEASE, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { LAST_RELEASE } from '../../compatibility/upgrade/release.ts'
 import { fileSystem, fileSystemPromises } from './disk/file-system.ts'
 import { VirtualLevel } from './disk/level.ts'
 import { currentProcess } from './scheduler.ts'
@@ -26,7 +26,7 @@ export type Builds = Readonly<Record<Version, Build>>
 const root = join(import.meta.dirname, '../../..')
 const require = createRequire(import.meta.url)
 
-export async function loadBuilds(commit = RELEASES[LAST_RELEASE]): Promise<Builds> {
+export async function loadBuilds(commit = LAST_RELEASE.commit): Promise<Builds> {
   const [today, release] = await Promise.all([load(root), load(sourcesOf(commit))])
   return { today, release }
 }

@@ -1,6 +1,5 @@
 // @module-tag simulation
 import { beforeAll, expect, it } from 'vitest'
-import { RELEASES } from '../../compatibility/upgrade/release.ts'
 import { type Builds, loadBuilds } from './builds.ts'
 import { EXCUSED, GUARDED, STALE_COPY } from './pinned.ts'
 import { drawPlan, type Fault } from './plan.ts'
@@ -9,8 +8,8 @@ import { runPlan } from './run.ts'
 let builds: Builds
 let pinnedBuilds: Builds
 beforeAll(async () => {
-  builds = await loadBuilds(RELEASES['0.6'])
-  pinnedBuilds = await loadBuilds(RELEASES['0.7'])
+  builds = await loadBuilds('cca3fab')
+  pinnedBuilds = await loadBuilds('4e2352d')
 })
 
 async function firstLoss(fault: Fault) {

@@ -3,9 +3,8 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { expect, it } from 'vitest'
-import { buildRelease, LAST_RELEASE, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { buildLastRelease } from '../../compatibility/upgrade/release.ts'
 import { defer, hearsayOf, Process, startAgent } from '../../support/index.ts'
-import { IS_ALL } from '../../support/variants.ts'
 
 /** A TCP proxy to an agent, which can drop its connections and hold back new ones. */
 async function proxyTo(agent) {
@@ -48,9 +47,7 @@ async function follow(agent, words, hearsay = hearsayOf()) {
 const put = (agent, key) => agent.fetch(`/v1/kv/${key}`, { method: 'PUT', body: 'x' })
 const setMeta = (agent, body) => agent.fetch('/v1/self/meta', { method: 'PUT', body })
 const publish = (agent) => agent.fetch('/v1/topics/news', { method: 'POST', body: '1' })
-/** 0.9 is the last release whose streams have no opening position. Only `--all` builds it. */
-const olderRelease = async () =>
-  hearsayOf(await buildRelease(RELEASES[IS_ALL ? '0.9' : LAST_RELEASE]))
+const olderRelease = async () => hearsayOf(await buildLastRelease())
 
 it.each([
   ['kv watch', (agent) => put(agent, 'a'), { type: 'put', key: 'a' }],

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { buildRelease, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { buildLastRelease } from '../../compatibility/upgrade/release.ts'
 import { startKubernetes } from '../../guarantees/coordinators/local-kubernetes.ts'
 import { LocalMongodb } from '../../guarantees/coordinators/local-mongodb.ts'
 import { LocalMysql } from '../../guarantees/coordinators/local-mysql.ts'
@@ -32,8 +32,8 @@ it('the inspection commands need no environment variables to find a local applic
   expect(lost).toMatchObject({ code: 3, text: expect.stringContaining('HEARSAY_LABEL') })
 })
 
-it('an inspection command skips a dead address, names a member of an older release, and leaves the cluster when interrupted', async () => {
-  const checkout = await buildRelease(RELEASES['0.3'])
+it('an inspection command skips a dead address, reads a member of the last release, and leaves the cluster when interrupted', async () => {
+  const checkout = await buildLastRelease()
   const network = await createNetwork()
   const [dead, here, there] = network.hosts(3)
   network.publish([here, there])
@@ -46,7 +46,7 @@ it('an inspection command skips a dead address, names a member of an older relea
   network.zone.hosts['shop.internal'].unshift(dead.address)
   const answer = await locksAt({ host: here })
   expect(answer).toMatchObject({ code: 0, rows: [{ name: 'import', holder }] })
-  expect(answer.text).toContain('No answer from old ')
+  expect(answer.text).not.toContain('No answer from')
   const wrongKey = await locksAt({
     host: here,
     env: { HEARSAY_KEY: Buffer.alloc(32).toString('base64') },

@@ -1,6 +1,6 @@
 import { statfsSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { buildRelease, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { buildLastRelease, buildRelease } from '../../compatibility/upgrade/release.ts'
 import { hearsayOf, startAgent } from '../../support/index.ts'
 import { Backend } from '../store/clients.ts'
 import { mountVolume } from './volume.ts'
@@ -34,7 +34,7 @@ async function expectKeysBefore(url: string, end: number): Promise<void> {
 it('an agent recovers a volume that release 0.9 has filled with obsolete values, and keeps every key', async () => {
   const volume = mountVolume(128)
   const flags = ['--name', 'only', '--data-dir', `${volume}/data`, '--kv-max-bytes', '64MiB']
-  const hearsay = hearsayOf(await buildRelease(RELEASES['0.9']))
+  const hearsay = hearsayOf(await buildRelease('ecd77583'))
   const old = await startAgent(flags, { hearsay })
   const refused = await writeUntil(old.url, 0, 1_000)
   expect(refused).toBeLessThan(1_000)
@@ -48,8 +48,8 @@ it('an agent recovers a volume that release 0.9 has filled with obsolete values,
   expect(await writeUntil(agent.url, refused, end)).toBe(end)
   expect(await agent.stop()).toBe(0)
 
-  // An operator can still go back to the earlier release.
-  const again = await startAgent(flags, { hearsay })
+  // An operator can still go back to the last release.
+  const again = await startAgent(flags, { hearsay: hearsayOf(await buildLastRelease()) })
   await expectKeysBefore(again.url, end)
   expect(again.output).not.toContain('damaged')
 })

@@ -1,8 +1,8 @@
 // Two agents with disks get twelve times their size limit in writes. What they use must level off,
 // and they must end with exactly the clients' keys. CI runs one shape of load, and `--all` all 36.
-// To see how a release fares, name it: RELEASE=0.9 npm run suite -- old-age.suite
+// To see how a release fares, name its commit: COMMIT=290af48d npm run suite -- old-age.suite
 import { expect, it } from 'vitest'
-import { buildRelease, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { buildRelease } from '../../compatibility/upgrade/release.ts'
 import { type Agent, root, startAgent } from '../../support/index.ts'
 import { IS_ALL } from '../../support/variants.ts'
 import { Backend, expectAsAsked } from '../store/clients.ts'
@@ -44,8 +44,8 @@ const allowed: Record<keyof Usage, (middle: number) => number> = {
 it.each(IS_ALL ? allShapes : quickShapes)(
   'the resource usage of agents stops growing under continuous writes (key names: $keys, keys are $end, values of $valueBytes bytes)',
   async (shape) => {
-    const release = process.env['RELEASE']
-    const hearsay = measuredHearsay(release ? await buildRelease(RELEASES[release]) : root)
+    const commit = process.env['COMMIT']
+    const hearsay = measuredHearsay(commit ? await buildRelease(commit) : root)
     const folders = [0, 1, 2].map(() => mountVolume(1_024))
     const start = (index: number, seed?: Agent): Promise<Agent> => {
       const store = ['--data-dir', folders[index], '--kv-max-bytes', `${shape.limitBytes / KIB}KiB`]

@@ -1,15 +1,15 @@
 // On a cluster without faults, every member must end up with what the clients asked for. The suite
-// reads no versions, and excuses nothing. With RELEASE=0.8 it runs that release, which fails it.
+// reads no versions, and excuses nothing. With COMMIT=27149a2 it runs that commit, which fails it.
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { Generator } from '../../../packages/virtual/src/generator.ts'
 import { build } from '../../compatibility/interop/support/go.ts'
-import { buildRelease, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { buildRelease } from '../../compatibility/upgrade/release.ts'
 import { hearsayOf, Process, startAgent, temporaryFolder, until } from '../../support/index.ts'
 import { type Asked, Backend, expectAsAsked, roundRobin } from './clients.ts'
 
-const { RELEASE } = process.env
-const hearsay = hearsayOf(RELEASE && (await buildRelease(RELEASES[RELEASE])))
+const { COMMIT } = process.env
+const hearsay = hearsayOf(COMMIT && (await buildRelease(COMMIT)))
 
 /** A request, the statuses that it may get, and what the key has in the end if it is the last one. */
 function drawWrite(random: Generator, key: string, name: string) {
