@@ -23,7 +23,7 @@ jobs:
         include:
           - script: test
             node: 20
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v5
@@ -49,7 +49,7 @@ jobs:
           - packaging
           - sources
           - support
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.minutes }}
     steps:
       - uses: actions/checkout@v5

@@ -13,7 +13,7 @@ jobs:
       minutes: 330
   # Every pair of faults in the lease protocol. The unit tests try each fault alone.
   leases:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5
@@ -25,7 +25,7 @@ jobs:
       - run: npm run leases -- --depth 2
   # Known vulnerabilities in what users install. It needs only the lock file.
   audit:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5

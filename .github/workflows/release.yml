@@ -13,7 +13,7 @@ jobs:
     uses: ./.github/workflows/check.yml
   publish:
     needs: check
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     permissions:
       contents: read
       id-token: write

@@ -14,15 +14,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
+        os: [ubuntu-24.04, macos-latest, windows-latest]
         node: [20, 24]
         # The job `check` runs these.
         exclude:
-          - os: ubuntu-latest
+          - os: ubuntu-24.04
             node: 24
     runs-on: ${{ matrix.os }}
     # hearsay has never been tested on macOS and Windows, so they report and do not block.
-    continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}
+    continue-on-error: ${{ matrix.os != 'ubuntu-24.04' }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
