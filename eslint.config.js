@@ -74,13 +74,12 @@ const aboveFeatures = ['adapters', 'coordinators', 'diagnostics', 'testing']
 /** Matches an import that climbs this many folders, to anything but the node and what is below. */
 const sideways = (depth) => `^(\\.\\./){${depth}}(?!(node|${belowNode.join('|')})/)`
 
-/** The folders of `leases/`, from the bottom up, and those that each may import. None imports `legacy`. */
+/** The folders of `leases/`, from the bottom up, and those that each may import. */
 const leaseLayers = {
   store: [],
   peers: ['store'],
   identity: ['store'],
   switch: ['store', 'peers', 'identity'],
-  legacy: ['store', 'peers'],
   holder: ['store', 'peers', 'identity', 'switch'],
   claims: ['store', 'peers', 'identity', 'holder'],
   locks: ['store', 'peers', 'holder'],

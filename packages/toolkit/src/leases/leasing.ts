@@ -11,10 +11,6 @@ import { Grants } from './holder/grants.ts'
 import { Leases } from './holder/leases.ts'
 import { Releases } from './holder/releases.ts'
 import { StoreAgreement } from './identity/store-agreement.ts'
-import { ClaimCopies } from './legacy/claim-copies.ts'
-import { seesListingRenewed } from './legacy/listing.ts'
-import { OlderReleases } from './legacy/older-releases.ts'
-import { ProxyVotes } from './legacy/proxy-votes.ts'
 import { Locks } from './locks/locks.ts'
 import { PolledLocks } from './locks/polled-locks.ts'
 import { QueuedLocks } from './locks/queued-locks.ts'
@@ -50,13 +46,10 @@ export class Leasing {
     // The vote among the peers. It also runs when this process has a coordinator, because other
     // processes may not have one yet.
     const driver = node.add(new Driver(node, joining, clock, writes))
-    const older = new OlderReleases(node, driver)
-    node.add(new ProxyVotes(node, driver))
-    const copies = node.add(new ClaimCopies(node, driver, older))
     const busy = node.add(new BusyHolders(node, driver))
     const isVoting = (): boolean => this.backend.involvesPeers
-    node.add(new ClaimHandover(node, { joining, driver, older: copies, busy, isVoting }))
-    const peers = new PeerStore(node, joining, driver, older)
+    node.add(new ClaimHandover(node, { joining, driver, busy, isVoting }))
+    const peers = new PeerStore(node, joining, driver)
 
     // The store in use, and the leases that this process holds there.
     const backend = node.add(new Backend(node, joining, peers, new PeersGate(node, peers)))
@@ -64,7 +57,7 @@ export class Leasing {
     const leases = node.add(new Leases(node, { backend, grants, clock, writes }))
 
     // The claims, locks and singletons that the application uses.
-    const order = new QueuedLocks(node, { backend, leases, peers, older, copy })
+    const order = new QueuedLocks(node, { backend, leases, peers, copy })
     this.claims = node.add(new Claims(node, joining, backend, new ClaimCalls(node)))
     this.locks = node.add(new Locks(node, joining, leases, order))
     this.singletons = node.add(new Singletons(node, backend, leases))
@@ -94,11 +87,7 @@ export class Leasing {
         : new HearsayError('ERR_COORDINATOR', messageOf(error), error)
     })
     const { registry } = connection
-    const agreement =
-      registry &&
-      new StoreAgreement(node, registry, connection.leases, (member) =>
-        seesListingRenewed(node, registry, member),
-      )
+    const agreement = registry && new StoreAgreement(node, registry, connection.leases)
     const reservations = new Reservations(peers, leases.held)
     const parts = { node, joining, peers, agreement, reservations }
     const store = new CoordinatedStore({ ...parts, coordinator: connection.leases })

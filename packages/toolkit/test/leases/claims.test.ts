@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { leaseStoreChecks } from '../../src/coordinators/conformance.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
-import { PULL, VOTE } from '../../src/leases/legacy/wire.ts'
 import { MESSAGES } from '../../src/leases/peers/protocol.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import { anHour, codesOf, deploy, LINK_PORT, winners } from './support.ts'
@@ -264,12 +263,10 @@ it.each([0, Number.NaN, Number.POSITIVE_INFINITY])(
 
 it('malformed messages to an acceptor are counted and dropped', async () => {
   const { world, all } = await deploy(2)
-  const bad = [null, { lend: null }, { lend: { key: 'job', id: 1 } }, { taken: [['job', '9']] }]
-  for (const handler of [VOTE, PULL, MESSAGES]) {
-    for (const data of bad)
-      await world.during(all[1].node.requests.request(all[0].name, handler, data).catch(String))
-  }
-  expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([12, 1])
+  const bad = [null, { type: 'claim' }, [{ type: 'claim', key: 1 }], [{ type: 'unknown' }]]
+  for (const data of bad)
+    await world.during(all[1].node.requests.request(all[0].name, MESSAGES, data).catch(String))
+  expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([4, 1])
 })
 
 it('a claim lasts for its whole ttlMs even if the wall clock jumps while it is being decided', {

@@ -32,14 +32,6 @@ const takeOver = ({ cluster }: VirtualProcess, { signal }: Lease, timeoutMs: num
     .lock('x', () => (signal.aborted ? 'alone' : 'shared'), { timeoutMs })
     .catch(({ code }) => code)
 
-/** Like version 0.4, it neither gossips its store nor hears that of others. */
-function makeOlder({ node }: VirtualProcess) {
-  node.membership.announceStore({ storeUse: StoreUse.unknown, storeTag: undefined })
-  vi.spyOn(node.membership, 'announceStore').mockReturnValue()
-  const { coordinator } = node.use(Leasing).backend
-  if (coordinator) vi.spyOn(coordinator.switch, 'gossipShowsVoter', 'get').mockReturnValue(false)
-}
-
 const impatient = { bootstrapTimeoutMs: 5_000 }
 
 describe('in a cluster that uses a coordinator, a new process that has no coordinator configured', () => {
@@ -207,24 +199,18 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     },
   )
 
-  it.each([
-    { release: 'this release', prepare: () => undefined, outcome: 'alone' },
-    { release: 'an older release', prepare: makeOlder, outcome: 'ERR_TIMEOUT' },
-  ])(
-    'never holds a lock at the same time as a holder that runs $release and whose links stay cut',
-    { tags: 'simulation' },
-    async (given) => {
-      const { world, all } = await deployWithCoordinator(3)
-      given.prepare(all[2])
-      await all[0].cluster.claim('job', anHour)
-      const lease = await hold(all[2])
-      const heal = cutLinks(all[2])
-      const newcomer = await world.join({ minimum: 3 })
-      expect(await takeOver(newcomer, lease, 90_000)).toBe(given.outcome)
-      heal()
-      expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
-    },
-  )
+  it('never holds a lock at the same time as a holder whose links stay cut', {
+    tags: 'simulation',
+  }, async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    await all[0].cluster.claim('job', anHour)
+    const lease = await hold(all[2])
+    const heal = cutLinks(all[2])
+    const newcomer = await world.join({ minimum: 3 })
+    expect(await takeOver(newcomer, lease, 90_000)).toBe('alone')
+    heal()
+    expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
+  })
 
   it('never holds a lock at the same time as another process, even if it has no link to any process that uses the coordinator', {
     tags: 'simulation',
@@ -305,22 +291,6 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
     await world.advance(2_000)
     cutLinks(all[2])
     expect(await takeOver(newcomer, lease, 60_000)).toBe('alone')
-  })
-
-  it('gives a holder that runs an older hearsay version time to register its lease with the peers', {
-    tags: 'simulation',
-  }, async () => {
-    const { world, all } = await deployWithCoordinator(3)
-    all.forEach(makeOlder)
-    const lease = await hold(all[2])
-    // It says `switching` at once, and goes to the peers only with its next renewal.
-    const { leases } = all[2].node.use(Leasing)
-    const late = vi.spyOn(leases, 'renew').mockResolvedValue()
-    world.after(2_000, () => late.mockRestore())
-    const newcomer = await world.join()
-    expect(await takeOver(newcomer, lease, 20_000)).toBe('ERR_TIMEOUT')
-    expect(lease.signal.aborted).toBe(false)
-    expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
   })
 
   it('does not make a holder lose its lease when a third process polls for the same lock and briefly reserves it with the peers', {
@@ -476,16 +446,6 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
     },
   )
 
-  it('finishes switching to the coordinator even though it still stores a lease for a process that runs hearsay 0.2', async () => {
-    const { world, all } = await deploy(1)
-    const { node } = await world.join({ coordinator: world.coordinator() })
-    const { driver, backend } = node.use(Leasing)
-    vi.spyOn(driver.machine, 'owners', 'get').mockReturnValue([backend.newHolder()])
-    await all[0].stop()
-    await world.advance(8_000)
-    expect(backend.involvesPeers).toBe(false)
-  })
-
   it('does not win a claim that the peers had given to another process, even if that claim expired while the call waited', async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()
@@ -501,25 +461,19 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
     expect([await claiming, newcomer.cluster.stats().claims.lost]).toEqual([false, 1])
   })
 
-  it.each([
-    { release: 'this release', prepare: () => undefined },
-    { release: 'an older release', prepare: makeOlder },
-  ])(
-    'wins no claim or lock while it has no link to the existing processes (they run $release)',
-    { tags: 'simulation' },
-    async ({ prepare }) => {
-      const { world, all } = await deploy(2)
-      all.forEach(prepare)
-      const lease = await hold(all[0])
-      await all[0].cluster.claim('job', anHour)
-      const newcomer = world.start({ ...impatient, coordinator: world.coordinator() })
-      const heal = filterLinks(newcomer)
-      await world.during(newcomer.started)
-      const claiming = newcomer.cluster.claim('job', anHour)
-      expect(await takeOver(newcomer, lease, 45_000)).toBe('ERR_TIMEOUT')
-      heal()
-      expect([await claiming, lease.signal.aborted]).toEqual([false, false])
-      expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
-    },
-  )
+  it('wins no claim or lock while it has no link to the existing processes', {
+    tags: 'simulation',
+  }, async () => {
+    const { world, all } = await deploy(2)
+    const lease = await hold(all[0])
+    await all[0].cluster.claim('job', anHour)
+    const newcomer = world.start({ ...impatient, coordinator: world.coordinator() })
+    const heal = filterLinks(newcomer)
+    await world.during(newcomer.started)
+    const claiming = newcomer.cluster.claim('job', anHour)
+    expect(await takeOver(newcomer, lease, 45_000)).toBe('ERR_TIMEOUT')
+    heal()
+    expect([await claiming, lease.signal.aborted]).toEqual([false, false])
+    expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
+  })
 })

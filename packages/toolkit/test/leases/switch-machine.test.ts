@@ -73,10 +73,10 @@ it('when the last process that has no coordinator crashes, the switch to the coo
 
 it("a process without the coordinator keeps waiting for a blocked member until that member's failure is confirmed", () => {
   const members = new UnregisteredMembers()
-  members.note(0, 'older', { condition: 'blocked', leaseMs: 15_000, newcomerMs: 0 })
-  members.fail(20_000, 'older')
-  members.sweep(20_000, 0, ['older'])
-  expect(members.awaited(20_000, 0, ['older'])).toBe('older')
+  members.note(0, 'blocked', { condition: 'blocked', leaseMs: 15_000, newcomerMs: 0 })
+  members.fail(20_000, 'blocked')
+  members.sweep(20_000, 0, ['blocked'])
+  expect(members.awaited(20_000, 0, ['blocked'])).toBe('blocked')
   expect(members.awaited(20_000, 0, [])).toBeUndefined()
 })
 

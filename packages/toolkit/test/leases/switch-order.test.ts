@@ -68,13 +68,13 @@ describe('a contended lock, in a cluster where only some processes use the coord
     expect(Math.min(...counts)).toBeGreaterThanOrEqual(20)
   })
 
-  it('is also granted to a process that runs hearsay 0.5, which only polls for it', async () => {
+  it('is also granted to a process that stays out of the leader’s queue, and only polls for it', async () => {
     const { world, coordinator, X, Y } = await halfway()
-    const older = await world.join({ coordinator })
-    vi.spyOn(older.node.use(Leasing).backend, 'sharesQueue', 'get').mockReturnValue(false)
+    const poller = await world.join({ coordinator })
+    vi.spyOn(poller.node.use(Leasing).backend, 'sharesQueue', 'get').mockReturnValue(false)
     contend(X, Y)
     await world.advance(2_000)
-    expect(await older.cluster.lock('x', () => 'ran', { timeoutMs: 500 })).toBe('ran')
+    expect(await poller.cluster.lock('x', () => 'ran', { timeoutMs: 500 })).toBe('ran')
   })
 
   it('is not delayed by a call that has timed out', async () => {

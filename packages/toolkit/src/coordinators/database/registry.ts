@@ -32,6 +32,5 @@ export function registryOf(table: RecordTable): StoreRegistry {
   return {
     read,
     setEstablished: (isEstablished, signal) => table.setEstablished(isEstablished, signal),
-    listedUntil: table.listedUntil?.bind(table),
   }
 }

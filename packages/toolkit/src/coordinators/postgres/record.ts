@@ -1,5 +1,5 @@
 import type { RecordRow, RecordTable } from '../database/registry.ts'
-import type { Database, Statement } from './database.ts'
+import type { Database } from './database.ts'
 
 /**
  * The name of the row in hearsay_leases that identifies this lease store. No lease can have this
@@ -55,16 +55,6 @@ export class PostgresRecord implements RecordTable {
   create(random: string, signal: AbortSignal): Promise<unknown> {
     const values = [this.app, random]
     return this.database.query((schema) => ({ text: createSql(schema), values }), signal)
-  }
-
-  async listedUntil(address: string, signal: AbortSignal): Promise<number> {
-    const statement: Statement = (schema) => ({
-      text: `SELECT extract(epoch FROM max(expires_at)) AS expiry FROM ${schema}.hearsay_members
-        WHERE app = $1 AND address = $2`,
-      values: [this.app, address],
-    })
-    const [{ expiry }] = await this.database.query<'expiry'>(statement, signal)
-    return Number(expiry)
   }
 
   async setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void> {

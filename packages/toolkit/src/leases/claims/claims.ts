@@ -9,7 +9,7 @@ import { type Wait, WaitBudget } from '../../node/load/wait-budget.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Backend } from '../holder/backend.ts'
 import { OtherStoreError } from '../identity/store-agreement.ts'
-import { ClaimsFullError, UnconfirmedClaimError } from '../peers/peer-store.ts'
+import { ClaimsFullError } from '../peers/errors.ts'
 import { ATTEMPT_MS } from '../store/attempt.ts'
 import { CLAIM_RETENTION_MS } from '../store/lease-store.ts'
 import { Semaphore } from '../store/semaphore.ts'
@@ -265,15 +265,12 @@ export class Claims implements Feature {
       return isWon
     }
     let problem: unknown
-    let doubt: UnconfirmedClaimError | undefined
     for (let retries = 0; ; retries++) {
       const isWon = await attempt().catch((error: unknown) => {
         if (error instanceof ClaimsFullError || error instanceof OtherStoreError) throw error
-        if (error instanceof UnconfirmedClaimError) doubt = error
         if (leftMs() > 0 || problem === undefined) problem = error
         return undefined
       })
-      if (isWon === false && doubt !== undefined) throw doubt
       if (isWon !== undefined) return isWon
       if (node.phase !== 'leaving')
         await node.changed.wait(Math.min(retryMs(retries), Math.ceil(leftMs())))

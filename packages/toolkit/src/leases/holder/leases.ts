@@ -105,12 +105,8 @@ export class Leases implements Feature, Holder {
     this.clock = clock
     this.grants = grants
     this.writes = writes
-    // When the membership changes, the peers may need to learn of our leases, so renew at once.
-    // There are two cases:
-    // - A new voter of an older release learns of a lease only from its renewals. That must happen
-    //   before the voters that know the lease are gone.
-    // - A new process without the coordinator waits until the peers know the leases that we hold at
-    //   the coordinator. A renewal tells them.
+    // Renew at once when the membership changes. A new process without the coordinator waits until
+    // the peers know the leases that we hold at the coordinator, and a renewal tells them.
     node.view.changes.add(() => {
       if (!backend.involvesPeers) return
       this.isUrgent = this.holdings.size > 0

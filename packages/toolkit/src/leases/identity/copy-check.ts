@@ -26,29 +26,14 @@ const REPEAT_MS = 20_000
 const RETRY_MS = 5_000
 const isTrialKey = where(text, ({ length }) => length <= 100)
 
-/**
- * A process whose coordinator store we compare with ours. Both stores have the same id, but one may
- * be a copy of the other, such as a restored snapshot. In that case the other process keeps using
- * its store, and this process stops winning claims and leases.
- */
-export interface Reference {
-  readonly name: string
-  /** Whether the process answers requests to claim a test key. False for version 0.3. */
-  readonly answersTrials: boolean
-}
-
-/**
- * Resolves with whether a member's writes show up in this process's store. This is the fallback
- * check for members of version 0.3, which cannot take part in the trial of `CopyCheck`.
- */
-export type WriteCheck = (member: string) => Promise<boolean>
-
 interface Parts {
   readonly node: ClusterNode
   readonly leases: LeaseStore
-  readonly seesWritesOf: WriteCheck
-  /** Returns the processes to compare with, in the order in which they are tried. */
-  references(): readonly Reference[]
+  /**
+   * Returns the names of the processes to compare with, in the order in which they are tried. If
+   * the stores differ, they keep using theirs, and this process stops winning claims and leases.
+   */
+  references(): readonly string[]
   found(isCopy: boolean): void
 }
 
@@ -71,7 +56,6 @@ export class CopyCheck {
    */
   private awaited: Promise<unknown> | undefined
   private hasAsked = false
-  private hasWatched = false
   private trials = 0
   /** Incremented by `restart`, so that the result of a check that began earlier is ignored. */
   private generation = 0
@@ -92,7 +76,7 @@ export class CopyCheck {
     if (this.running !== undefined) return
     const [first] = this.parts.references()
     if (first === undefined) return
-    const isSame = due !== undefined && due.instance === node.state.instanceOf(first.name)
+    const isSame = due !== undefined && due.instance === node.state.instanceOf(first)
     if (!isSame || node.clock.now() >= due.at) this.start()
   }
 
@@ -103,39 +87,30 @@ export class CopyCheck {
   restart(): void {
     this.generation++
     this.due = this.running = undefined
-    this.hasAsked = this.hasWatched = false
+    this.hasAsked = false
   }
 
   /**
    * Holds back this process's first claims and leases until its store has been compared with that
    * of another process. Waits at most `TIMEOUT_MS` for that process to answer.
    *
-   * Rejects if the store fails, or while the slower check for version 0.3 is running. The caller
-   * should then retry later.
+   * Rejects if the store fails. The caller should then retry later.
    */
   async settled(): Promise<void> {
-    const [first] = this.parts.references()
-    if (first === undefined || (first.answersTrials ? this.hasAsked : this.hasWatched)) return
+    if (this.hasAsked || this.parts.references().length === 0) return
     if (this.running === undefined) this.start()
-    if (first.answersTrials) await this.awaited
-    else throw new Error(`This process is checking that it shares its store with ${first.name}.`)
+    await this.awaited
   }
 
   private start(): void {
     const { node, parts, generation } = this
-    const references = parts.references()
-    const instance = node.state.instanceOf(references[0].name)
+    const [first] = parts.references()
+    const instance = node.state.instanceOf(first)
     const check = async (): Promise<number> => {
-      const { answersTrials } = references[0]
-      const isShared = await (answersTrials
-        ? this.holdTrial()
-        : parts.seesWritesOf(references[0].name))
-      if (generation !== this.generation) return 0
-      if (parts.references()[0]?.name !== references[0].name) return 0
-      this.hasWatched ||= !answersTrials
+      const isShared = await this.holdTrial()
+      if (generation !== this.generation || parts.references()[0] !== first) return 0
       parts.found(!isShared)
-      if (!isShared) return RETRY_MS
-      return answersTrials ? REPEAT_MS : Number.POSITIVE_INFINITY
+      return isShared ? REPEAT_MS : RETRY_MS
     }
     this.running = check()
       .catch(() => RETRY_MS)
@@ -172,7 +147,7 @@ export class CopyCheck {
    * to reach the store, so the next one is asked if it fails.
    */
   private async isWonByOther(key: string): Promise<boolean> {
-    for (const { name } of this.parts.references().slice(0, MAX_ASKED)) {
+    for (const name of this.parts.references().slice(0, MAX_ASKED)) {
       const reply = this.node.requests.request(name, TRIAL, key, { timeoutMs: ANSWER_MS })
       const answer = await reply.catch(() => undefined)
       if (typeof answer === 'boolean') return answer

@@ -7,7 +7,7 @@ import type { CancelTimer } from '../../runtime/runtime.ts'
 import { attempt } from '../store/attempt.ts'
 import type { StoreRecord, StoreRegistry } from '../store/coordinator.ts'
 import type { LeaseStore } from '../store/lease-store.ts'
-import { CopyCheck, type Reference, type WriteCheck } from './copy-check.ts'
+import { CopyCheck } from './copy-check.ts'
 
 /**
  * The member state entry that holds a process's `Announcement`. The name is part of the wire
@@ -77,7 +77,7 @@ export class StoreAgreement {
   private isCopy = false
   private server: string | undefined
   private formerServer: string | undefined
-  private references: readonly Reference[] = []
+  private references: readonly string[] = []
   private own: Announcement | undefined
   private otherStoreUsers: readonly Announcer[] = []
   private yieldedAt = Number.NEGATIVE_INFINITY
@@ -86,20 +86,15 @@ export class StoreAgreement {
   private writing: Promise<void> | undefined
   private isAnnounced = false
 
-  constructor(
-    node: ClusterNode,
-    registry: StoreRegistry,
-    leases: LeaseStore,
-    seesWritesOf: WriteCheck,
-  ) {
+  constructor(node: ClusterNode, registry: StoreRegistry, leases: LeaseStore) {
     this.node = node
     this.registry = registry
     const found = (isCopy: boolean): void => {
       this.isCopy = isCopy
       this.compare()
     }
-    const references = (): readonly Reference[] => this.references
-    this.copyCheck = new CopyCheck({ node, leases, seesWritesOf, references, found })
+    const references = (): readonly string[] => this.references
+    this.copyCheck = new CopyCheck({ node, leases, references, found })
     const compare = oncePerTurn(node.clock, () => this.compare())
     node.state.watch(IDENTITY, isAnnouncement, compare)
     node.view.changes.add(() => this.compare())
@@ -138,7 +133,6 @@ export class StoreAgreement {
   /**
    * Like `identify`, but also waits for the check that this process's store is not a copy of
    * another process's store. If that process is slow to answer, this resolves without the result.
-   * Rejects during the slower check that a process of version 0.3 needs.
    */
   async verify(): Promise<void> {
     await this.identify()
@@ -235,6 +229,7 @@ export class StoreAgreement {
     const id = record.id + (this.isCopy ? COPY : '')
     const yields =
       this.isCopy || [self, ...others, ...this.unlinked(record)].sort(byPrecedence)[0].id !== id
+    // 0.14 compares its store only with that of a process that announces `answersTrials`.
     const own = { id, location, yields, answersTrials: true, ...(server && { server }) }
     const hadOtherStoreUsers = this.otherStoreUsers.length > 0
     this.otherStoreUsers = others.filter((each) => each.id !== id)
@@ -277,16 +272,6 @@ export class StoreAgreement {
    */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
-    const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
-    // Version 0.3 cannot detect a copied store. So this process must run the check, and stop
-    // winning claims and leases if the stores differ. The check waits for the 0.3 process to renew
-    // its row in our store's process list. That works only until the 0.3 process leaves.
-    const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
-    const isWatched =
-      older !== undefined &&
-      older.location !== self.location &&
-      this.registry.listedUntil !== undefined &&
-      this.node.view.active.some(({ name }) => name === older.name)
     // When a check finds a copy, the process that ran the check stops winning claims and leases. If
     // we have moved to another database server, we should be the one to stop. So we compare with
     // the processes that stayed on the former server, even if they are younger.
@@ -296,11 +281,8 @@ export class StoreAgreement {
       ...related.filter(hasStayed),
       ...related.filter((each) => !hasStayed(each) && byPrecedence(each, self) < 0),
     ]
-    const asked = ahead.filter(({ id, name }) => id === self.id && answersTrials(name))
-    this.references = isWatched
-      ? [{ name: older.name, answersTrials: false }]
-      : asked.map(({ name }) => ({ name, answersTrials: true }))
-    if (ahead.length === 0 && !isWatched) this.isCopy = false
+    this.references = ahead.filter(({ id }) => id === self.id).map(({ name }) => name)
+    if (ahead.length === 0) this.isCopy = false
   }
 
   private announcer(name: string, announcement: Announcement): Announcer {

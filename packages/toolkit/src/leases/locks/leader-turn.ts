@@ -122,8 +122,8 @@ export class LeaderTurn {
    * The leader has granted us the lock. Returns whether it is also our turn to poll the
    * coordinator. We first wait up to `KEEP_MS` for the previous holder to release the lock there.
    *
-   * Waiters that are ahead of us in `PollingPlaces` go first. They may run version 0.5, which never
-   * joins the leader's queue and would otherwise get no turn.
+   * Waiters that are ahead of us in `PollingPlaces` go first. They may be staying out of the
+   * leader's queue after a failed call, and would otherwise get no turn.
    */
   private async isUsable(): Promise<boolean> {
     const { places } = this

@@ -4,7 +4,7 @@ import type { SharedWrites } from '../../node/shared-writes.ts'
 import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
 import { leaseNameOf } from './lock-request.ts'
 
-/** A one-way message with part of a change of the member state. Releases before 0.11 ignore it. */
+/** A one-way message with part of a change of the member state. */
 const PLACES = 'hearsay:lock-places'
 
 /**

@@ -1,6 +1,5 @@
 import { backoff } from '@hearsay/memberlist/internal'
 import { messageOf } from '../../common/errors.ts'
-import { anything } from '../../common/shapes.ts'
 import { Condition } from '../../common/timing.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -8,23 +7,15 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { Backend } from '../holder/backend.ts'
 import type { Holding } from '../holder/holding.ts'
 import type { Leases } from '../holder/leases.ts'
-import type { OlderAcceptors } from '../peers/older-processes.ts'
 import type { PeerStore } from '../peers/peer-store.ts'
-import { PLACE } from '../peers/protocol.ts'
 import type { LockOrder, LockRequest } from './lock-request.ts'
 
 const retryMs = backoff(10, 500)
-/**
- * The longest that a request lets a waiter of version 0.2 go first. That version polls twice a
- * second, and gets a lock only if the leader's queue is empty at that moment.
- */
-const GIVE_WAY_MS = 1_200
 
 interface Parts {
   readonly backend: Backend
   readonly leases: Leases
   readonly peers: PeerStore
-  readonly older: OlderAcceptors
   readonly copy: InitialCopy
 }
 
@@ -39,22 +30,19 @@ export class QueuedLocks implements LockOrder {
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly peers: PeerStore
-  private readonly older: OlderAcceptors
   private readonly copy: InitialCopy
   private readonly pause: Condition
   /** The locks whose work runs in this process, even if it has lost its lease. */
   private readonly running = new Set<string>()
 
-  constructor(node: ClusterNode, { backend, leases, peers, older, copy }: Parts) {
+  constructor(node: ClusterNode, { backend, leases, peers, copy }: Parts) {
     this.clock = node.clock
     this.backend = backend
     this.leases = leases
     this.peers = peers
-    this.older = older
     this.copy = copy
     this.pause = new Condition(node.clock)
     node.view.changes.add(() => this.pause.notify())
-    node.state.watch(PLACE, anything, () => this.pause.notify())
   }
 
   get problem(): string | undefined {
@@ -68,10 +56,6 @@ export class QueuedLocks implements LockOrder {
     // ticket number, so the leader cannot mistake a late message of one attempt for another.
     const lease = { name: request.leaseName, holder: backend.newHolder() }
     const isOver = (): boolean => request.isCancelled
-    if (!ifAvailable && this.older.waitsFor(name)) {
-      request.interrupt = () => this.pause.notify()
-      await this.pause.until(() => isOver() || !this.older.waitsFor(name), GIVE_WAY_MS)
-    }
     for (let retries = 0; ; retries++) {
       if (isOver()) return undefined
       // The leader orders requests by how long they have waited. A retry reports no waiting time,

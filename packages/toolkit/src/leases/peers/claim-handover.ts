@@ -5,7 +5,6 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { BusyHolders } from './busy-holders.ts'
 import type { Driver } from './driver.ts'
 import { acceptorCount } from './machine/choose.ts'
-import type { OlderCopies } from './older-processes.ts'
 import { nameOf } from './protocol.ts'
 
 /**
@@ -43,7 +42,6 @@ const WARNING =
 interface Parts {
   readonly joining: Joining
   readonly driver: Driver
-  readonly older: OlderCopies
   readonly busy: BusyHolders
   /**
    * Returns whether the peers still vote on claims and leases. They stop once every process has
@@ -61,7 +59,6 @@ export class ClaimHandover implements Feature {
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly driver: Driver
-  private readonly older: OlderCopies
   private readonly busy: BusyHolders
   private readonly isVoting: () => boolean
   /**
@@ -73,20 +70,18 @@ export class ClaimHandover implements Feature {
   private offeringSince: number | undefined
   private searchingUntil: number | undefined
 
-  constructor(node: ClusterNode, { joining, driver, older, busy, isVoting }: Parts) {
+  constructor(node: ClusterNode, { joining, driver, busy, isVoting }: Parts) {
     this.node = node
     this.joining = joining
     this.driver = driver
-    this.older = older
     this.busy = busy
     this.isVoting = isVoting
   }
 
   start(): void {
-    const { joining, driver, older } = this
-    const isSynced = (): boolean => this.isSynced() && older.isSynced()
+    const { joining, driver } = this
     joining.waitForCopy(
-      () => (isSynced() ? undefined : driver.machine.log.size),
+      () => (this.isSynced() ? undefined : driver.machine.log.size),
       () => driver.machine.epochs.current?.acceptors.slice(0, 1).map(nameOf) ?? [],
     )
   }
@@ -158,7 +153,7 @@ export class ClaimHandover implements Feature {
   }
 
   private async offer(deadline: number): Promise<void> {
-    const { node, driver, older } = this
+    const { node, driver } = this
     const { machine } = driver
     this.offeringSince ??= driver.now()
     const since = this.offeringSince
@@ -179,8 +174,7 @@ export class ClaimHandover implements Feature {
     // On a slow line, one page of claims can take longer than our patience.
     const movedAt = (): number =>
       this.isSafe ? since : driver.now() - node.requests.stalledMs(...this.successors.map(nameOf))
-    const progressAt = (): number =>
-      Math.max(since, machine.replication.progressAt, older.progressAt, movedAt())
+    const progressAt = (): number => Math.max(since, machine.replication.progressAt, movedAt())
     const stallsAt = (): number => (this.isAlone ? since : progressAt() + this.timeoutMs(since))
     const hasFinished = await node.leaving.until(isDone, deadline, stallsAt)
     if (!hasFinished && !this.isSafe) node.leaving.warn(WARNING)
@@ -214,8 +208,7 @@ export class ClaimHandover implements Feature {
 
   /**
    * The ids of the processes that could take over this process's claims. The oldest come first,
-   * because they are the most likely to vote on claims. Processes that run hearsay 0.1 or 0.2 are
-   * listed separately, in `older.successors`.
+   * because they are the most likely to vote on claims.
    */
   private get successors(): string[] {
     const ids = new Map(this.driver.peers().map(({ id }) => [nameOf(id), id]))
@@ -223,7 +216,7 @@ export class ClaimHandover implements Feature {
   }
 
   private get isAlone(): boolean {
-    return this.successors.length + this.older.successors.length === 0
+    return this.successors.length === 0
   }
 
   /**
@@ -242,7 +235,7 @@ export class ClaimHandover implements Feature {
       if (driver.statusOf(id) === 'unreachable') this.cutOffAt.set(id, driver.now())
       return driver.now() >= (this.cutOffAt.get(id) ?? Number.NEGATIVE_INFINITY) + RESYNC_MS
     })
-    return log.size === 0 || staying.some(hasAll) || this.older.hasCopy
+    return log.size === 0 || staying.some(hasAll)
   }
 
   private timeoutMs(since: number): number {

@@ -162,13 +162,8 @@ export class Driver implements Feature, Host {
     return share.room > bytes + HEADROOM[kind] * share.maxBytes || share.refuse()
   }
 
-  /**
-   * The minimum number of acceptors for a decision. The `minimum` option also counts processes of
-   * versions 0.1 and 0.2. Those processes are never acceptors and hold a separate vote, so their
-   * number is subtracted here.
-   */
   minimum(): number {
-    return Math.max(1, this.node.minimum - this.processes.older.length)
+    return this.node.minimum
   }
 
   peers(): readonly Peer[] {

@@ -4,14 +4,6 @@ import { listNames } from '../../node/health.ts'
 export class ClaimsFullError extends Error {}
 
 /**
- * A claim won the vote, but too few of the processes that still run hearsay 0.1 or 0.2 confirmed
- * it. Some of them may have recorded the claim anyway. So if a retry is refused, it is possible
- * that no call has won. Version 0.1 does not record a claim's holder, so it can refuse the caller's
- * own retry. Two unconfirmed calls can also block each other.
- */
-export class UnconfirmedClaimError extends Error {}
-
-/**
  * Too few of the voting processes are reachable to grant or refuse a request. `health()` checks for
  * this class, so that it does not blame the coordinator for the failure. That matters while a
  * deploy adds or removes a coordinator, because requests then use both the vote and the

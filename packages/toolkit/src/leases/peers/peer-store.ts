@@ -15,10 +15,7 @@ import type { ClaimLog } from './machine/claim-log.ts'
 import { halfOf } from './machine/epochs.ts'
 import type { LeaderRequestOptions, LeaseOutcome, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
-import type { OlderAcceptors } from './older-processes.ts'
-import { isProcessId, nameOf } from './protocol.ts'
-
-export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
+import { nameOf } from './protocol.ts'
 
 /**
  * A renewal is late if the last confirmed grant or renewal was sent more than this long ago. The
@@ -70,22 +67,20 @@ export class PeerStore implements LeaseStore {
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly driver: Driver
-  private readonly older: OlderAcceptors
   /**
    * The granted leases, by name. A holder releases every lease, even a lost one, which removes its
    * entry.
    */
   private readonly granted = new Map<string, GrantedLease>()
 
-  constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderAcceptors) {
+  constructor(node: ClusterNode, joining: Joining, driver: Driver) {
     this.node = node
     this.joining = joining
     this.driver = driver
-    this.older = older
   }
 
   get leaseMs(): number {
-    return Math.min(this.driver.leaseMs, this.older.leaseMs)
+    return this.driver.leaseMs
   }
 
   /** The claims that this process knows. */
@@ -99,9 +94,7 @@ export class PeerStore implements LeaseStore {
    */
   get hasOrphanedLease(): boolean {
     const { driver } = this
-    // Skip the leases of versions 0.1 and 0.2. Those versions do not name a lease's owner by its
-    // process id, so the owner would always seem to be missing from gossip.
-    return driver.machine.owners.some((id) => isProcessId(id) && driver.statusOf(id) === 'absent')
+    return driver.machine.owners.some((id) => driver.statusOf(id) === 'absent')
   }
 
   /**
@@ -132,22 +125,17 @@ export class PeerStore implements LeaseStore {
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
     this.checkReachesOthers()
     throwIfObstacle(this.gate?.obstacleToClaims)
-    const decide = async (): Promise<boolean> => {
-      // The winner of a claim keeps its own copy of the claim, so check first that this process has
-      // the memory for it.
-      const outcome = this.driver.hasRoom('copy')
-        ? await this.until<ClaimOutcome>(signal, (machine, done) =>
-            machine.claims.claim(request, done),
-          )
-        : 'full'
-      if (outcome === 'won')
-        throwIfObstacle(this.node.membership.failure ?? this.gate?.obstacleToClaims)
-      if (outcome !== 'full') return outcome === 'won'
-      throw new ClaimsFullError(
-        'The acceptors have no room for more claims; use a shorter `ttlMs`.',
-      )
-    }
-    return await (this.older.arePresent ? this.older.claim(request, decide, signal) : decide())
+    // The winner of a claim keeps its own copy of the claim, so check first that this process has
+    // the memory for it.
+    const outcome = this.driver.hasRoom('copy')
+      ? await this.until<ClaimOutcome>(signal, (machine, done) =>
+          machine.claims.claim(request, done),
+        )
+      : 'full'
+    if (outcome === 'won')
+      throwIfObstacle(this.node.membership.failure ?? this.gate?.obstacleToClaims)
+    if (outcome !== 'full') return outcome === 'won'
+    throw new ClaimsFullError('The acceptors have no room for more claims; use a shorter `ttlMs`.')
   }
 
   /**
@@ -200,7 +188,7 @@ export class PeerStore implements LeaseStore {
       // this turn, when it would normally be sent.
       this.driver.flush()
       if (tickets.some(({ stamp }) => since - stamp > LATE_MS)) this.node.writeNow(this.acceptors)
-      await (this.older.arePresent ? Promise.all([renewing, this.older.renew(tickets)]) : renewing)
+      await renewing
     }
     const now = this.driver.holderNow()
     return leases.map((lease) => this.ticketOf(lease, now) !== undefined)
@@ -245,31 +233,29 @@ export class PeerStore implements LeaseStore {
   }
 
   ask(request: LeaseRequest, options: Omit<LeaderRequestOptions, 'floor' | 'done'>): PendingGrant {
-    const { driver, node, older } = this
+    const { driver, node } = this
     const known = this.ticketOf(request, driver.holderNow())
     if (known === undefined) this.checkReachesOthers()
     const ticket = known ?? driver.machine.leases.newTicket(request.name)
     let isCancelled = false
     let settle: (outcome: LeaseOutcome) => void
-    const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
-      new Promise((resolve) => {
-        settle = resolve
-        // The holder's work may block the event loop repeatedly. If it started in the middle of a
-        // turn, it could block twice before any timer runs. So start it at the end of this turn,
-        // which lets a renewal go out between its first and second block.
-        //
-        // Do not delay the work if over a quarter of the lease has already passed. The event loop
-        // has then probably been blocked once, and the lease might expire during another block.
-        const done = (outcome: LeaseOutcome): void => {
-          if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
-            resolve(outcome)
-          } else node.clock.defer(() => resolve(outcome))
-        }
-        if (isCancelled) resolve('refused')
-        else driver.call(({ leases }) => leases.ask(ticket, { ...options, waits, floor, done }))
-      })
+    const answered = new Promise<LeaseOutcome>((resolve) => {
+      settle = resolve
+      // The holder's work may block the event loop repeatedly. If it started in the middle of a
+      // turn, it could block twice before any timer runs. So start it at the end of this turn,
+      // which lets a renewal go out between its first and second block.
+      //
+      // Do not delay the work if over a quarter of the lease has already passed. The event loop
+      // has then probably been blocked once, and the lease might expire during another block.
+      const done = (outcome: LeaseOutcome): void => {
+        if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
+          resolve(outcome)
+        } else node.clock.defer(() => resolve(outcome))
+      }
+      driver.call(({ leases }) => leases.ask(ticket, { ...options, floor: ticket.token, done }))
+    })
     const decide = async (): PendingGrant['granted'] => {
-      const outcome = await ask(ticket.token, options.waits)
+      const outcome = await answered
       if (outcome === 'full') throw new Error('The acceptors have no room for more leases.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
@@ -282,18 +268,7 @@ export class PeerStore implements LeaseStore {
       if (obstacle !== undefined) this.giveUp(ticket)
       throwIfObstacle(obstacle)
       this.granted.set(request.name, { holder: request.holder, ticket })
-      if (older.arePresent) {
-        const raise = async (floor: number): Promise<boolean> =>
-          (await ask(floor, false)) === 'granted'
-        let isReserved = false
-        try {
-          isReserved = await older.acquire(ticket, raise)
-        } finally {
-          if (!isReserved && known === undefined) this.giveUp(ticket)
-        }
-        if (!isReserved) return undefined
-      }
-      return isCancelled ? undefined : { token: BigInt(ticket.token), since: ticket.stamp }
+      return { token: BigInt(ticket.token), since: ticket.stamp }
     }
     const cancel = (): void => {
       isCancelled = true
@@ -305,7 +280,6 @@ export class PeerStore implements LeaseStore {
 
   private giveUp(ticket: Ticket): void {
     if (this.granted.get(ticket.name)?.ticket === ticket) this.granted.delete(ticket.name)
-    if (this.older.arePresent) this.older.release(ticket)
     this.driver.call(({ leases }) => leases.release(ticket))
     // If this process has just resumed after a stall, send the release now. Other processes may be
     // waiting for the lease, and the application may block the event loop again before this turn

@@ -11,14 +11,13 @@ interface LastKnown {
   readonly hasClaims: boolean
 }
 
-interface Lists {
+interface List {
   /**
-   * The value of `view.joined` from which the lists were built. The view replaces that array on
-   * every change, so comparing it shows whether the lists are out of date.
+   * The value of `view.joined` from which the list was built. The view replaces that array on
+   * every change, so comparing it shows whether the list is out of date.
    */
   readonly joined: unknown
   readonly peers: readonly Peer[]
-  readonly older: readonly string[]
 }
 
 /**
@@ -36,7 +35,7 @@ export class ProcessList {
    * name.
    */
   private readonly provisional = new Map<string, LastKnown>()
-  private cached: Lists | undefined
+  private cached: List | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -47,18 +46,12 @@ export class ProcessList {
    * arrived yet is included too, because it may turn out to take part.
    */
   get peers(): readonly Peer[] {
-    return this.lists.peers
+    const { joined } = this.node.view
+    if (this.cached?.joined !== joined) this.cached = { joined, peers: this.list() }
+    return this.cached.peers
   }
 
-  /**
-   * The names of the joined processes of versions 0.1 and 0.2, oldest first. They use older
-   * protocols, and take no part in this vote.
-   */
-  get older(): readonly string[] {
-    return this.lists.older
-  }
-
-  /** Discards the cached lists. Call this after a change that the node's view does not reflect. */
+  /** Discards the cached list. Call this after a change that the node's view does not reflect. */
   invalidate(): void {
     this.cached = undefined
   }
@@ -106,20 +99,14 @@ export class ProcessList {
     return typeof lineage === 'number' ? lineage : undefined
   }
 
-  private get lists(): Lists {
-    const { joined } = this.node.view
-    if (this.cached?.joined !== joined) this.cached = { joined, ...this.buildLists() }
-    return this.cached
-  }
-
-  private buildLists(): Omit<Lists, 'joined'> {
+  private list(): Peer[] {
     const { capabilities, view, state, membership, self } = this.node
     const joined = new Map(view.joined.map((each) => [each.name, each]))
     const others = membership.peers.map(({ name }) => name).sort()
     const names = [...new Set([...joined.keys(), ...others, self.name])]
-    const hasEpochs = (name: string): boolean => !capabilities.lacks(name, 'epochs')
-    const older = names.filter((name) => joined.has(name) && !hasEpochs(name))
-    const isListed = (name: string): boolean => hasEpochs(name) && !this.provisional.has(name)
+    // Agents have links and a member state too, but take no part in the vote.
+    const isListed = (name: string): boolean =>
+      !capabilities.lacks(name, 'epochs') && !this.provisional.has(name)
     const listed = names.filter(isListed).map((name) => ({
       id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
       host: membership.get(name)?.host ?? '',
@@ -128,6 +115,6 @@ export class ProcessList {
         (joined.get(name) ?? view.statusOf(name))?.isLeaving === true && !state.get(name, STAYS),
     }))
     const failing = Array.from(this.provisional.values(), ({ peer }) => peer)
-    return { peers: [...listed, ...failing], older }
+    return [...listed, ...failing]
   }
 }

@@ -42,7 +42,7 @@ export const STAYS = 'acceptor-stays'
 /**
  * The member state entry that says which store decides a process's claims and leases. A process
  * without a coordinator sets `peers`. A process with one sets `coordinator`, or `switching` while a
- * deploy adds or removes the coordinator. Version 0.1 does not set the entry.
+ * deploy adds or removes the coordinator.
  */
 export const STORE = 'lease-store'
 
@@ -86,7 +86,6 @@ export const PLACE = 'lock:'
 /**
  * The prefix of the entry with the queue position of a process's last waiting call for a lock. The
  * entry is only set if that position is greater than the one in the process's `PLACE` entry.
- * Releases before 0.5 neither set nor read it.
  */
 export const LAST_PLACE = 'lock-last:'
 
@@ -111,9 +110,4 @@ export function nameOf(id: string): string {
 /** Returns the instance id from a process id. */
 export function instanceOf(id: string): string {
   return id.slice(-INSTANCE_LENGTH)
-}
-
-/** Distinguishes a process id from the ids that versions 0.1 and 0.2 use for the owners of leases. */
-export function isProcessId(text: string): boolean {
-  return text.at(-INSTANCE_LENGTH - 1) === '#'
 }

@@ -78,7 +78,7 @@ export class Singleton {
 
   /**
    * The process that announces that it runs the singleton, unless that process is unreachable or
-   * its event loop is blocked. A process of version 0.1 is returned even if it is unreachable.
+   * its event loop is blocked.
    */
   get holder(): Process | undefined {
     return this.node.view.active.find(
@@ -178,8 +178,7 @@ export class Singleton {
     this.released = this.releaseAfter(holding, aborted, working)
     this.setRole('runs')
     // Announce that this process runs the singleton before the work starts, because the work may
-    // block this thread. Processes of version 0.1 have no leases, so only that announcement stops
-    // them from running the singleton too.
+    // block this thread.
     node.state.flush()
     await aborted
     await working
@@ -245,31 +244,23 @@ export class Singleton {
   }
 
   /**
-   * The reason why the singleton must not run here even with a valid lease, or undefined. One
+   * The reason why the singleton must not run here even with a valid lease, or undefined. The
    * reason is that fewer than `minimum` processes are present. That count includes processes whose
    * event loop is blocked or whose failure is unconfirmed.
    */
   private get conflict(): string | undefined {
     const { view, minimum, phase } = this.node
-    if (view.joined.length + view.provisional.size + (phase === 'joining' ? 1 : 0) < minimum) {
-      return 'fewer processes are present than `minimum` asks for'
-    }
-    const rival = view.active.find((each) => this.roleOf(each) === 'runs' && this.isLegacy(each))
-    return rival && `${rival.name} runs it, with version 0.1`
+    const present = view.joined.length + view.provisional.size + (phase === 'joining' ? 1 : 0)
+    return present < minimum ? 'fewer processes are present than `minimum` asks for' : undefined
   }
 
   /**
    * Whether to rely on what a process has announced about this singleton. If the process is
    * unreachable or its event loop is blocked, it may lose its lease without being able to say so,
-   * and its announcement is ignored. Version 0.1 has no leases, so its last announcement is always
-   * relied on.
+   * and its announcement is ignored.
    */
   private trustsAnnouncementOf(process: Process): boolean {
-    return this.isLegacy(process) || (!process.isStuck && this.node.canReach(process.name))
-  }
-
-  private isLegacy({ name }: Process): boolean {
-    return !this.node.capabilities.has(name, 'leases')
+    return !process.isStuck && this.node.canReach(process.name)
   }
 
   private roleOf({ name }: Process): unknown {

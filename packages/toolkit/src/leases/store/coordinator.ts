@@ -65,13 +65,6 @@ export interface StoreRegistry {
   read(signal: AbortSignal): Promise<StoreRecord>
   setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void>
   /**
-   * @internal Returns when an address's entry in the process list expires, or 0 if it has none.
-   * This shows whether a process of version 0.3 uses the same database as we do. Such a process
-   * keeps renewing its entry, and we would not see those renewals in a restored copy of the
-   * database.
-   */
-  listedUntil?: ((address: string, signal: AbortSignal) => Promise<number>) | undefined
-  /**
    * @internal Identifies the database server to which this process is connected. A different server
    * may hold a copy of the store.
    */

@@ -1,17 +1,12 @@
-import { amount, flag, text, where } from '../../common/shapes.ts'
+import { amount, flag, where } from '../../common/shapes.ts'
 import { every } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { announcedLeaseMs, type PlainMember, StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { Gate, PeerStore } from '../peers/peer-store.ts'
-import { MISSED_CLAIMS, NEWCOMER_WAIT, SPLIT_WAIT, STORE, usesPeers } from '../peers/protocol.ts'
+import { MISSED_CLAIMS, NEWCOMER_WAIT, SPLIT_WAIT, STORE } from '../peers/protocol.ts'
 import { type Report, UnregisteredMembers } from './unregistered.ts'
 
-/**
- * The lease length to assume for a member whose release is too old to gossip it, unless our own
- * lease length is longer. It is the longest default of any coordinator.
- */
-const ASSUMED_LEASE_MS = 15_000
 /**
  * How long a member on the other side of a network split needs to notice that processes with no
  * coordinator configured have started. Gossip cannot reach that member, so it finds out by polling
@@ -54,7 +49,6 @@ export class PeersGate implements Gate {
    * granted those claims while a network split cut this process off from them.
    */
   private readonly ahead = new Set<string>()
-  private hasSeenCoordinator = false
   /**
    * When this process gossiped that it has no coordinator configured. Other members need time to
    * react to that announcement, so a later value can prolong the wait for their leases.
@@ -76,7 +70,7 @@ export class PeersGate implements Gate {
     this.node = node
     this.peers = peers
     membership.present.add((member) => {
-      members.note(clock.now(), member.name, this.reportOn(member))
+      members.note(clock.now(), member.name, reportOn(member))
       members.suspect(member.name, false)
       if (member.storeUse < StoreUse.coordinator) this.announceNewcomerWait()
     })
@@ -88,10 +82,6 @@ export class PeersGate implements Gate {
       else this.rememberSplit(members.fail(clock.now(), name))
     })
     state.watch(SPLIT_WAIT, isWait, (_member, _id, waitMs = 0) => this.rememberSplit(waitMs))
-    state.watch(STORE, text, (_member, _id, store) => {
-      this.hasSeenCoordinator ||= !usesPeers(store)
-      if (this.hasSeenCoordinator) this.update()
-    })
     view.changes.add(() => this.update())
   }
 
@@ -162,8 +152,7 @@ export class PeersGate implements Gate {
 
   private update(): void {
     const { clock, membership, view } = this.node
-    for (const each of membership.peers)
-      this.members.note(clock.now(), each.name, this.reportOn(each))
+    for (const each of membership.peers) this.members.note(clock.now(), each.name, reportOn(each))
     this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
     // Once we announce that we have no coordinator configured, every process that is configured
@@ -209,28 +198,10 @@ export class PeersGate implements Gate {
     this.splitWaitMs = waitMs
     state.set(SPLIT_WAIT, waitMs)
   }
+}
 
-  private reportOn({ name, storeUse, linkPort, isStuck }: PlainMember): Report | undefined {
-    const condition = isStuck ? 'blocked' : 'running'
-    if (storeUse >= StoreUse.coordinator) {
-      this.hasSeenCoordinator = true
-      const leaseMs = announcedLeaseMs(storeUse)
-      return { condition, leaseMs, newcomerMs: leaseMs + NOTICE_MS }
-    }
-    const store =
-      storeUse === StoreUse.unknown && linkPort > 0 ? this.storeOfOlder(name) : undefined
-    if (usesPeers(store)) return undefined
-    const leaseMs = Math.max(ASSUMED_LEASE_MS, this.node.leaseMs)
-    return { condition: store === 'switching' ? store : condition, leaseMs, newcomerMs: 0 }
-  }
-
-  /**
-   * Returns the store of a member whose release is older than 0.5, and so does not gossip it. Until
-   * its member state arrives, assume a coordinator if one has been seen in this cluster.
-   */
-  private storeOfOlder(name: string): unknown {
-    const status = this.node.view.statusOf(name)
-    if (status === undefined) return this.hasSeenCoordinator ? 'coordinator' : undefined
-    return status.rank === undefined ? undefined : this.node.state.get(name, STORE)
-  }
+function reportOn({ storeUse, isStuck }: PlainMember): Report | undefined {
+  if (storeUse < StoreUse.coordinator) return undefined
+  const leaseMs = announcedLeaseMs(storeUse)
+  return { condition: isStuck ? 'blocked' : 'running', leaseMs, newcomerMs: leaseMs + NOTICE_MS }
 }

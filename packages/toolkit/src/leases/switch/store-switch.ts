@@ -180,17 +180,7 @@ export class StoreSwitch {
    * miss such a process if no link reaches it.
    */
   private get gossipShowsVoter(): boolean {
-    const { membership, state, phase } = this.parts.node
-    // An older release reports its store only in its member state, not by gossip. That state
-    // normally arrives while we join. If it is still missing afterwards, we have to guess. Assume
-    // that the member has no coordinator configured if `isEstablished` is false in the
-    // coordinator's record.
-    const isFirstUse = phase !== 'joining' && this.mark === false
-    return membership.peers.some(
-      ({ name, storeUse }) =>
-        announcesPeers(storeUse) ||
-        (storeUse === StoreUse.unknown && isFirstUse && state.instanceOf(name) === undefined),
-    )
+    return this.parts.node.membership.peers.some(({ storeUse }) => announcesPeers(storeUse))
   }
 
   /**

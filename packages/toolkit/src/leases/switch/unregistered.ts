@@ -28,12 +28,6 @@ const RENEWS_UNTIL = {
    * still wait for its leases to expire.
    */
   failed: (now: number, former = FOR_EVER) => Math.min(former, now),
-  /**
-   * A member that runs a release before 0.5 reports `switching` before it has registered its leases
-   * with the peers. Its next renewal registers them. So once it reports `switching`, it renews no
-   * more leases at the coordinator alone.
-   */
-  switching: (now: number, former = NEVER) => Math.min(former, now),
 }
 
 /** The latest observation of a member whose leases the peers may not know. */

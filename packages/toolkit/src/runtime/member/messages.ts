@@ -22,10 +22,7 @@ export const HEARTBEAT_MS = 500
  * safely from one store to the other. The value is gossiped, so it is part of the wire protocol.
  */
 export const StoreUse = {
-  /**
-   * The member's gossip does not say which lease store it uses. Either the member has no links, or
-   * it runs a release before 0.5, which announces its store only in its member state.
-   */
+  /** The member does not run the toolkit, and so uses no lease store. */
   unknown: 0,
   /**
    * Other processes can grant leases without waiting for this member. Either the member takes no

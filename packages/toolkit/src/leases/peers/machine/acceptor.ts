@@ -100,7 +100,7 @@ export class Acceptor {
   onRenewed(from: string, { epoch: number, stamp, isDoubtful }: Body<'renewed'>): void {
     const { epoch } = this
     const isFromLeader = epoch?.number === number && epoch.acceptors[0] === from
-    if (isFromLeader && isDoubtful === false && stamp >= this.wokeAt) this.isDoubtful = false
+    if (isFromLeader && !isDoubtful && stamp >= this.wokeAt) this.isDoubtful = false
   }
 
   /**

@@ -4,7 +4,7 @@ import { textBytes } from './text-bytes.ts'
 
 export interface ClaimRecord {
   readonly key: string
-  /** Identifies the call that won the claim. It may be empty if the winner runs version 0.1. */
+  /** Identifies the call that won the claim. */
   readonly holder: string
   readonly until: number
   /**

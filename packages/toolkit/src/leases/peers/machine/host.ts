@@ -64,10 +64,7 @@ export interface Host {
    */
   mayHaveMissedOthers(): boolean
   statusOf(id: string): Status
-  /**
-   * Whether gossip says that the process has held copies of claims. Releases before 0.5 do not
-   * gossip this.
-   */
+  /** Whether gossip says that the process has held copies of claims. */
   hasClaims(id: string): boolean
   /**
    * Sends a message, possibly to this process itself. The message may be lost, delayed or
@@ -90,7 +87,7 @@ export interface Host {
   /**
    * Returns the `Epoch.lineage` that a process last announced with `announceMerged`. After a
    * network split, this shows which side's leader has received that process's claims. The result is
-   * undefined if the process has announced nothing. hearsay 0.3 never announces it.
+   * undefined if the process has announced nothing.
    */
   mergedInto(id: string): number | undefined
   /**

@@ -76,7 +76,6 @@ export class Leader {
     // Do not store the claim if too few acceptors are reachable to confirm it. The caller could not
     // win, but the stored claim would still block the key for other callers.
     if (followers.length + 1 < halfOf(epoch)) return
-    if ((this.table.get(key)?.session.owner ?? holder) !== holder) return
     const now = host.now()
     let record = claims.get(key)
     if (record === undefined && !host.hasRoom('claim')) {
@@ -110,7 +109,7 @@ export class Leader {
     // A process that asks for a lease that it already holds sends its token as `floor`. If our
     // table does not list it as the holder, its lease was probably granted by other acceptors, as
     // happens during a network split.
-    const isForeign = !isHolder && owner === from && request.floor > 0
+    const isForeign = !isHolder && request.floor > 0
     if (isForeign && lease !== undefined) tokens.addForeign(now, name, request.floor)
     const isOvertaken = isForeign && tokens.isOvertaken(name, request.floor)
     if (isHolder) {
@@ -120,7 +119,7 @@ export class Leader {
       // lease's token, which the holder sends as `floor`.
       const mayGrant = !this.areGrantsOnHold || request.floor === lease.token
       if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
-    } else if (isFull || isOvertaken || (owner !== from && this.isClaimed(name, owner))) {
+    } else if (isFull || isOvertaken) {
       host.send(from, { type: 'refuse', owner, ticket, isFull })
     } else if (lease === undefined && !queues.has(name) && !this.areGrantsOnHold) {
       this.grant(waiter, this.nextToken(request), request.isRetry)
@@ -202,15 +201,6 @@ export class Leader {
       if (lease.token > token && !this.tokens.isNews(host.now(), name)) continue
       host.send(lease.session.owner, { type: 'check', leases: [[name, lease.ticket, token]] })
     }
-  }
-
-  /**
-   * Whether another holder has an unexpired claim on the key. Versions 0.1 and 0.2 take a short
-   * lease on a key before they claim it. If the key is already claimed, that lease must be refused.
-   */
-  private isClaimed(key: string, holder: string): boolean {
-    const claim = this.claims.get(key)
-    return claim !== undefined && claim.holder !== holder && claim.until > this.host.now()
   }
 
   private end(lease: LeaseRecord): void {

@@ -16,7 +16,6 @@ export type LeaseOutcome = 'granted' | 'refused' | 'full' | 'late'
 /** Represents a request for a lease and, once that is granted, the lease itself. */
 export class Ticket {
   readonly name: string
-  readonly owner: string
   readonly number: number
   readonly leaseMs: number
   /** The fencing token, or 0 until the lease is granted. */
@@ -42,9 +41,8 @@ export class Ticket {
   /** The pending request to the leader, if there is one. */
   request: LeaderRequest | undefined
 
-  constructor(name: string, owner: string, number: number, leaseMs: number) {
+  constructor(name: string, number: number, leaseMs: number) {
     this.name = name
-    this.owner = owner
     this.number = number
     this.leaseMs = leaseMs
   }
@@ -107,7 +105,7 @@ export class LeaseClient {
   private readonly host: Host
   private readonly epochs: Epochs
   private readonly liveness: PeerLiveness
-  private readonly tickets = new Map<number | string, Ticket>()
+  private readonly tickets = new Map<number, Ticket>()
   private readonly requesting = new Set<Ticket>()
   private readonly held = new Set<Ticket>()
   private readonly renewals = new Set<Renewal>()
@@ -133,13 +131,13 @@ export class LeaseClient {
   }
 
   /** Whether a grant message is about a lease that this process already holds. */
-  holds({ owner, ticket }: Body<'grant'>): boolean {
-    const known = this.tickets.get(this.keyOf(owner, ticket))
+  holds({ ticket }: Body<'grant'>): boolean {
+    const known = this.tickets.get(ticket)
     return known !== undefined && this.held.has(known)
   }
 
   newTicket(name: string): Ticket {
-    return new Ticket(name, this.host.self, ++this.count, this.host.leaseMs)
+    return new Ticket(name, ++this.count, this.host.leaseMs)
   }
 
   /**
@@ -147,10 +145,10 @@ export class LeaseClient {
    */
   ask(ticket: Ticket, options: LeaderRequestOptions): void {
     const pending = new Pending(this.host.holderNow())
-    pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
+    pending.isRetry = this.tickets.has(ticket.number)
     const { waits, waitedMs = 0, isRunning = false, floor, done } = options
     ticket.request = { waits, waitedMs, isRunning, floor, done, pending, refreshedAt: undefined }
-    this.tickets.set(this.keyOf(ticket.owner, ticket.number), ticket)
+    this.tickets.set(ticket.number, ticket)
     this.requesting.add(ticket)
     this.send(ticket)
   }
@@ -160,7 +158,7 @@ export class LeaseClient {
    */
   release(ticket: Ticket): void {
     this.forget(ticket)
-    this.toLeader(ticket.name, ticket.owner, ticket.number)
+    this.toLeader(ticket.name, ticket.number)
   }
 
   /**
@@ -177,8 +175,9 @@ export class LeaseClient {
 
   onGrant({ name, owner, ticket: number, token, stamp, chain }: Body<'grant'>): void {
     const { host, epochs } = this
-    const ticket = this.tickets.get(this.keyOf(owner, number))
-    if (ticket === undefined && owner === host.self) this.toLeader(name, owner, number)
+    if (owner !== host.self) return
+    const ticket = this.tickets.get(number)
+    if (ticket === undefined) this.toLeader(name, number)
     const request = ticket?.request
     if (ticket === undefined || request === undefined) return
     if (chain.epoch !== epochs.current?.number) return
@@ -208,7 +207,7 @@ export class LeaseClient {
   }
 
   onRefuse({ owner, ticket: number, isFull }: Body<'refuse'>): void {
-    const ticket = this.tickets.get(this.keyOf(owner, number))
+    const ticket = owner === this.host.self ? this.tickets.get(number) : undefined
     if (ticket?.request !== undefined) this.settle(ticket, isFull ? 'full' : 'refused')
   }
 
@@ -362,7 +361,7 @@ export class LeaseClient {
     const { request } = ticket
     ticket.request = undefined
     this.requesting.delete(ticket)
-    if (outcome === 'granted' && ticket.owner === this.host.self) this.held.add(ticket)
+    if (outcome === 'granted') this.held.add(ticket)
     else this.forget(ticket)
     request?.done(outcome)
   }
@@ -378,17 +377,17 @@ export class LeaseClient {
   }
 
   /** Drops a ticket locally, without telling the leader. */
-  forget(ticket: Ticket): void {
+  private forget(ticket: Ticket): void {
     ticket.request = undefined
     ticket.stamp = Number.NEGATIVE_INFINITY
-    const key = this.keyOf(ticket.owner, ticket.number)
-    if (this.tickets.get(key) === ticket) this.tickets.delete(key)
+    this.tickets.delete(ticket.number)
     this.requesting.delete(ticket)
     this.held.delete(ticket)
   }
 
   private send(ticket: Ticket): void {
-    const { name, owner, number, leaseMs, request } = ticket
+    const { name, number, leaseMs, request } = ticket
+    const owner = this.host.self
     const leader = this.epochs.current?.acceptors[0]
     if (leader === undefined || request === undefined) return
     const { waits, floor, pending } = request
@@ -415,12 +414,9 @@ export class LeaseClient {
     }
   }
 
-  private toLeader(name: string, owner: string, ticket: number): void {
+  private toLeader(name: string, ticket: number): void {
+    const owner = this.host.self
     const leader = this.epochs.current?.acceptors[0]
     if (leader !== undefined) this.host.send(leader, { type: 'release', name, owner, ticket })
-  }
-
-  private keyOf(owner: string, number: number): number | string {
-    return owner === this.host.self ? number : `${number} ${owner}`
   }
 }

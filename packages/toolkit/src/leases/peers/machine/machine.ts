@@ -282,12 +282,9 @@ export class Machine {
   private onState(from: string, message: Body<'state'>): void {
     if (from !== this.host.self) this.changingAt = this.host.now()
     for (const id of message.left) {
-      const wasCutOff = message.cutOff?.includes(id) === true
+      const wasCutOff = message.cutOff.includes(id)
       this.liveness.hearOfGoodbye(id, wasCutOff)
-      // A process in `left` but not in `cutOff` has confirmed its exit, so record that it has
-      // ended. Senders older than hearsay 0.5 are the exception. They send no `cutOff`, and their
-      // `left` also includes unconfirmed reports from gossip.
-      if (message.cutOff !== undefined && !wasCutOff) this.liveness.end(id)
+      if (!wasCutOff) this.liveness.end(id)
     }
     this.learn(message.history)
     for (const [name, token] of message.sealed?.tokens ?? []) {

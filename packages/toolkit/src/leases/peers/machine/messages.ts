@@ -73,10 +73,7 @@ export interface Chain {
  */
 interface Acquire {
   readonly name: string
-  /**
-   * The id of the requesting process. A process can also request a lease for a member that runs
-   * hearsay 0.1 or 0.2. This is then the holder id from that member's request.
-   */
+  /** The id of the requesting process. */
   readonly owner: string
   /** A number that identifies the request among all requests of the same owner. */
   readonly ticket: number
@@ -123,19 +120,15 @@ interface State {
   readonly end: number
   /**
    * The acceptors that the sender knows to have left. Each has either confirmed its exit with a
-   * `bye` message, or is also listed in `cutOff`. Releases before 0.5 also list acceptors whose
-   * exit only gossip has reported.
+   * `bye` message, or is also listed in `cutOff`.
    */
   readonly left: readonly string[]
-  /**
-   * The acceptors in `left` that had no link to the sender while they were leaving. Releases before
-   * 0.5 omit this field.
-   */
-  readonly cutOff?: readonly string[] | undefined
+  /** The acceptors in `left` that had no link to the sender while they were leaving. */
+  readonly cutOff: readonly string[]
   /**
    * The processes that the sender has seen depart without confirming their exit. This field and the
    * next are sent only while the sender knows no epoch. They warn the proposer that other processes
-   * may have begun one. Version 0.3 sends neither.
+   * may have begun one.
    */
   readonly failed?: readonly string[] | undefined
   readonly mayHaveMissedOthers?: boolean | undefined
@@ -156,11 +149,8 @@ export interface Sealed {
   readonly snapshot: Snapshot
   readonly leaseMs: number
   readonly held: readonly LeaseEntry[]
-  /**
-   * The latest tokens that the sender has seen granted, which are compared after a network split.
-   * Version 0.3 omits them.
-   */
-  readonly tokens?: readonly TokenEntry[]
+  /** The latest tokens that the sender has seen granted, which are compared after a split. */
+  readonly tokens: readonly TokenEntry[]
 }
 
 export interface Bodies {
@@ -180,8 +170,8 @@ export interface Bodies {
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }
   renew: { readonly epoch: number; readonly stamp: number; readonly leaseMs: number }
-  /** An acceptor's vote for a renewal. Version 0.3 omits `isDoubtful`. */
-  renewed: { readonly epoch: number; readonly stamp: number; readonly isDoubtful?: boolean }
+  /** An acceptor's vote for a renewal. */
+  renewed: { readonly epoch: number; readonly stamp: number; readonly isDoubtful: boolean }
   claim: Claim
   decision: {
     readonly caller: string
@@ -223,7 +213,7 @@ export interface Bodies {
     readonly known: VersionVector
     /**
      * Fencing tokens that the other side of a network split has granted. They are passed on so that
-     * the leader can stop holders with lower tokens. Version 0.3 omits them.
+     * the leader can stop holders with lower tokens.
      */
     readonly tokens?: readonly TokenEntry[]
   }

@@ -33,7 +33,7 @@ export class RenewalVotes {
     const { epoch } = this
     const voter = epoch.acceptors.indexOf(from)
     if (voter < 0) return undefined
-    if (isDoubtful !== true) this.vouchedFor = Math.max(this.vouchedFor, stamp)
+    if (!isDoubtful) this.vouchedFor = Math.max(this.vouchedFor, stamp)
     const byHalf = this.tally.add(epoch.number, [voter], halfOf(epoch), stamp)
     return byHalf === undefined ? undefined : Math.min(byHalf, this.beyondDoubt())
   }

@@ -23,7 +23,7 @@ const history = fields({ open: list(epoch), current: integer, established: integ
 const claim = tuple(text, number, text, integer, text, integer)
 const known = list(tuple(text, integer))
 const leases = list(tuple(text, integer, integer))
-const tokens = optional(list(tuple(text, integer)))
+const tokens = list(tuple(text, integer))
 const owners = list(tuple(text, number, leases))
 const snapshot = fields({ owners, highestToken: integer, holdMs: number, incompleteMs: number })
 const chain = fields({
@@ -44,7 +44,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
   check: { leases },
   held: { name: text, ticket: integer },
   renew: { epoch: integer, ...term },
-  renewed: { epoch: integer, stamp: number, isDoubtful: optional(flag) },
+  renewed: { epoch: integer, stamp: number, isDoubtful: flag },
   claim: { key: text, holder: text, ttlMs: number, ageMs: number, stamp: number, isRetry: flag },
   decision: { caller: text, stamp: number, claim, chain },
   full: { caller: text, key: text },
@@ -60,7 +60,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     objects: flag,
     isDoubtful: flag,
     left: list(text),
-    cutOff: optional(list(text)),
+    cutOff: list(text),
     failed: optional(list(text)),
     mayHaveMissedOthers: optional(flag),
     end: integer,
@@ -84,7 +84,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     claims: list(claim),
     isLast: flag,
     known,
-    tokens,
+    tokens: optional(tokens),
   },
   copied: { cursor: integer },
 }
