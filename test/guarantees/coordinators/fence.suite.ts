@@ -250,27 +250,6 @@ describe.concurrent('an idle PostgreSQL transaction that has called fence()', ()
     expect(await Promise.all(timeouts)).toEqual(['2s', '3s', '2s', '3s'])
   })
 
-  it("is left to the server's idle timeout while the coordinator lists a process that runs an older hearsay version", async () => {
-    const { app, begin } = await holding({ hearsay: server.url })
-    const lookUp = async (port: number) => {
-      const { discovery } = await connect(postgres(server.url), app)
-      await discovery.lookup({ host: '127.0.0.1', port, signal: never() })
-    }
-    const expireAt = (time: string, table: string) =>
-      sql(server.url, `UPDATE ${table} SET expires_at = $1 WHERE app = $2`, time, app)
-    await lookUp(1)
-    await lookUp(2)
-    const upgraded = await timeoutOf(await begin('upgraded'))
-    const listOlder =
-      "INSERT INTO hearsay_members VALUES ($1, 'older', '127.0.0.1:3', '2999-01-01')"
-    await sql(server.url, listOlder, app)
-    await lookUp(4)
-    const mixed = await timeoutOf(await begin('mixed'))
-    for (const table of ['hearsay_members', 'hearsay_leases']) await expireAt('2000-01-01', table)
-    await lookUp(5)
-    expect([upgraded, mixed, await timeoutOf(await begin('after'))]).toEqual(['3s', '2s', '3s'])
-  })
-
   it.each([
     'EXECUTE ON FUNCTION pg_terminate_backend',
     'SELECT ON pg_stat_activity',

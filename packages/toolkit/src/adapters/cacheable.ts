@@ -1,6 +1,7 @@
 import type { Cacheable, CacheableSyncItem } from 'cacheable'
 import type { Cluster } from '../cluster.ts'
 import { calls } from '../common/calls.generated.ts'
+import { fields, integer } from '../common/shapes.ts'
 import { Stamps } from './cacheable/stamps.ts'
 import { Relay } from './channel/relay.ts'
 import { checkHost } from './support/check-host.ts'
@@ -18,6 +19,7 @@ interface SyncMessage extends CacheableSyncItem {
 }
 
 const DELETE = 'cache:delete'
+const isStamped = fields<{ stamp: number }>({ stamp: integer })
 
 /**
  * The object that a `Cacheable` expects as its `sync`. It does not extend `CacheableSync`, because
@@ -80,9 +82,12 @@ class CacheSync {
   private receive(message: SyncMessage, cluster: Cluster): void {
     if (message.cacheId === this.cacheId || message.namespace !== (this.storage?.namespace ?? ''))
       return
-    const verdict = internalsOf(cluster)
-      .node.use(Stamps)
-      .judge(this.cacheId + message.key, message)
+    const { node } = internalsOf(cluster)
+    if (!isStamped(message)) {
+      node.countMalformed()
+      return
+    }
+    const verdict = node.use(Stamps).judge(this.cacheId + message.key, message)
     if (verdict !== 'ignore')
       this.write(verdict === 'apply' ? message : { ...message, event: DELETE })
   }

@@ -56,10 +56,7 @@ export interface Counted {
   readonly existed: boolean
   readonly count: number
   readonly resetAfterMs: number
-  /**
-   * @internal The logical time of the key's last `set` or `delete`, or 0. Releases up to 0.6 omit
-   * it.
-   */
+  /** @internal The logical time of the key's last `set` or `delete`, or 0. */
   readonly setAt?: number | undefined
   /**
    * @internal True if the owner did not apply the operation, because it was made before the key's
@@ -276,7 +273,7 @@ export class Counts {
    */
   merge(copy: Copy): void {
     const now = this.clock.now()
-    const { key, count, resetAfterMs, keepMs, setAt } = copy
+    const { key, count, resetAfterMs, keepMs, setAt, version } = copy
     const ownSetAt = this.setAtOf(key)
     // The received window is from before the key's last `set` or `delete`, so ignore it. Its sender
     // still remembers that outdated count, so notify the other processes of the current count.
@@ -292,9 +289,6 @@ export class Counts {
       if (window && window.stamp >= setAt && count < Math.min(window.count, window.limit))
         this.entries.set(now, key, { ...window, setAt })
     }
-    // Versions are only comparable if each is at least its count. Releases up to 0.5 break that
-    // rule, because they add 1 to the version whatever the cost.
-    const version = Math.max(copy.version, count)
     const own = this.entries.get(now, key)
     if (resetAfterMs > 0 && version > (own?.version ?? 0)) {
       const limit = own?.limit ?? UNKNOWN

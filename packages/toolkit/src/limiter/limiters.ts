@@ -11,7 +11,6 @@ import {
   overwrites,
   type Take,
 } from './counts.ts'
-import { legacyTakes } from './legacy/takes.ts'
 import { type Done, Limiter, type LimiterHost, type LimiterOptions, wholeKey } from './limiter.ts'
 import type { Kind } from './owned/kind.ts'
 import { ANSWER_MS, type Cache, OwnedState } from './owned/owned-state.ts'
@@ -20,7 +19,7 @@ import { SlowOwners } from './owned/slow-owners.ts'
 import { Refusals } from './refusals.ts'
 import { Reserves } from './reserves.ts'
 import { GuessedWindows } from './seen/guessed-windows.ts'
-import { copies, earlierTakes, numberedTakes, results, takes } from './wire.ts'
+import { copies, results, takes } from './wire.ts'
 
 /**
  * Statistics for all limiters of this process. Except for `keys`, they are totals since the process
@@ -47,10 +46,7 @@ export interface LimiterStats {
 }
 
 const LIFT = 'hearsay:limiter:lift'
-/**
- * In place of a limiter's name, which is never empty, this says that any key may have been reset.
- * It has no effect on releases up to 0.13.
- */
+/** In place of a limiter's name, which is never empty, this says that any key may have been reset. */
 const ANY = ''
 const LIFT_TIMEOUT_MS = 1_000
 
@@ -58,8 +54,7 @@ const KIND: Omit<Kind<Take, Counted, Copy>, 'table'> = {
   name: 'limiter',
   answerMs: ANSWER_MS,
   takes,
-  earlierTakes,
-  numberedTakes,
+  isNumbered: true,
   results,
   copies,
   asWindowTake: (take) => take,
@@ -75,7 +70,6 @@ const KIND: Omit<Kind<Take, Counted, Copy>, 'table'> = {
 /** The limiters of this process, and the counts of the keys that it owns for the whole cluster. */
 export class Limiters extends OwnedState<Take, Counted, Copy> {
   readonly counts: Counts
-  protected readonly legacy = legacyTakes(this)
   protected readonly caches: readonly Cache[]
   private readonly host: LimiterHost
   private readonly byName: Named<Limiter>
@@ -188,7 +182,7 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   /**
    * Counts an operation. If another process owns the key, it may also reserve part of the key's
    * limit for this process to spend later. The request for a reserve is an ordinary operation with
-   * a higher cost, so owners of every release can grant it.
+   * a higher cost.
    */
   private countAndReserve(take: Take, limit: number, done: Done): void {
     const { key, cost } = take

@@ -5,8 +5,7 @@ import type { Clock } from '../runtime/runtime.ts'
  * clock, and jumps forward when it receives a higher time. All processes therefore follow the clock
  * that is furthest ahead.
  *
- * Releases up to 0.6 order their `set` and `delete` operations by the wall clock, so `catchUp`
- * keeps this clock from falling behind it. The methods take the monotonic time in ms as `now`.
+ * The methods take the monotonic time in ms as `now`.
  */
 export class LogicalClock {
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>

@@ -7,16 +7,16 @@ const operations: readonly Operation[] = ['add', 'set', 'adjust', 'extend', 'del
 const NUMBERED = 8
 
 /**
- * Creates a codec for rate limit operations. Some adapters let their library enforce the limit.
+ * The codec for rate limit operations. Some adapters let their library enforce the limit.
  * Their operations have no `limit`, but may carry the library's limit as `hostLimit`. That value is
  * sent in the limit field, as a negative number.
  */
-const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => ({
+export const takes: Codec<Take> = {
   write(writer, { key, cost, limit, hostLimit, windowMs, operation, at }) {
-    const isHosts = hasHostLimits && hostLimit !== undefined && !Number.isFinite(limit)
+    const isHosts = hostLimit !== undefined && !Number.isFinite(limit)
     const sent = isHosts ? -hostLimit : limit
     writer.text(key).double(cost).double(sent).double(windowMs)
-    if (!hasNumbers || at === undefined) writer.byte(operations.indexOf(operation))
+    if (at === undefined) writer.byte(operations.indexOf(operation))
     else writer.byte(operations.indexOf(operation) | NUMBERED).double(at)
   },
   read(reader) {
@@ -33,20 +33,11 @@ const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => 
     if (!isValid || !operation || !(limit > 0)) return undefined
     return { key, operation, cost, limit, hostLimit, windowMs, at }
   },
-})
-
-/**
- * The codec for operations that are sent to releases up to 0.5. It sends neither `hostLimit` nor a
- * logical time, because those releases reject both. Release 0.6 rejects only the logical time, so
- * it gets the `takes` codec below.
- */
-export const earlierTakes = takesWith(false, false)
-export const takes = takesWith(true, false)
-export const numberedTakes = takesWith(true, true)
+}
 
 /**
  * The codec for results. A result only includes the time of the key's last `set` or `delete` if the
- * operation had a logical time, since older callers cannot read that field.
+ * operation had a logical time.
  */
 export const results: Codec<Counted> = {
   write(writer, { allowed, existed, count, resetAfterMs, setAt = 0, isDropped }) {

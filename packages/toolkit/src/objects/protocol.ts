@@ -37,7 +37,7 @@ export const OPEN = 'hearsay:object-open'
 export const LEAVING = 'hearsay:object-leaving'
 /**
  * The request that asks a leaving process to close one object before the others, because a call is
- * waiting for it. Releases up to 0.7 have no handler for it.
+ * waiting for it.
  */
 export const WANTED = 'hearsay:object-wanted'
 /**

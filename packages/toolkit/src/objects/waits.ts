@@ -4,7 +4,7 @@
 // follows these entries, and names them in its error.
 
 import { labelOf } from '../common/ids.ts'
-import { fields, flag, text } from '../common/shapes.ts'
+import { fields, text } from '../common/shapes.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { ObjectId } from './placement.ts'
 
@@ -25,17 +25,12 @@ export interface Wait {
   readonly task: string
   readonly key: string
   readonly label: string
-  /**
-   * True if this task certainly made the call. Release 0.7 also lists calls that other code may
-   * have made.
-   */
-  readonly isCertain: boolean
 }
 
-const isWait = fields<Wait>({ task: text, key: text, label: text, isCertain: flag })
+const isWait = fields<Wait>({ task: text, key: text, label: text })
 
 export function waitFor({ key, name, id }: ObjectId, task: string): Wait {
-  return { task, key, label: labelOf(name, id), isCertain: true }
+  return { task, key, label: labelOf(name, id) }
 }
 
 /**
@@ -49,7 +44,7 @@ export function explainWaits({ membership, state }: ClusterNode, key: string): s
     seen.add(key)
     const id = WAITS + key
     const wait = membership.members.map(({ name }) => state.get(name, id)).find(isWait)
-    if (wait?.isCertain !== true || seen.size > LONGEST_CHAIN) return explanation
+    if (wait === undefined || seen.size > LONGEST_CHAIN) return explanation
     explanation += ` ${wait.task} had an unanswered call to ${wait.label}.`
     key = wait.key
   }

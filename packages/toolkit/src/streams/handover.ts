@@ -82,7 +82,7 @@ export async function handOverStreams(
 
 /**
  * Offers a stream to the other processes, one at a time, until one accepts it. A process refuses if
- * it has no room, and an older release may have no handler for the request.
+ * it has no room.
  */
 async function move(node: ClusterNode, log: StreamLog): Promise<void> {
   const { key, generation, chunks, end, memoryBytes } = log

@@ -109,7 +109,7 @@ export interface Page {
   readonly chunks: readonly Chunk[]
   /** How the stream ended. Only the last page has this field. */
   readonly end?: End | undefined
-  /** True if no further chunk exists yet. Releases up to 0.4 omit this field. */
+  /** True if no further chunk exists yet. */
   readonly isCurrent?: boolean | undefined
 }
 
@@ -119,7 +119,7 @@ export interface Transfer extends StreamId, Page {
 
 /**
  * A leaving process sends this to ask another process to pull a stream that is too large for one
- * request. Releases up to 0.6 do not support it.
+ * request.
  */
 export interface Offer extends StreamId {
   readonly keepMs: number

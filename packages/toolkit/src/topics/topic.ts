@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist/internal'
 import type { GapReason } from '@hearsay/memberlist/links'
 import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf, RESERVED } from '../common/checks.ts'
@@ -10,6 +11,7 @@ import {
   type Stop,
   stopOf,
 } from '../common/emitter.ts'
+import { HearsayError } from '../common/errors.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
 import type { LateCalls } from '../node/lifecycle/late-calls.ts'
 import type { Published } from '../node/messages/outbox.ts'
@@ -63,8 +65,6 @@ export interface TopicHost extends ReaderHost {
   ready(topic: string): Promise<void>
   /** Called when a gap occurs and the topic has no `gap` listener. */
   onUnhandledGap(topic: string, gap: Gap): void
-  /** Called when `publish` gets a `self` option that is not a boolean. */
-  warnOfSelf(topic: string, given: unknown): void
   member(): string
   readonly totals: Record<keyof MessageStats, number>
   /** Called when the topic gets its first listener, and when its last listener is removed. */
@@ -123,7 +123,10 @@ export class Topic<Data> {
     try {
       if (options !== undefined) checkOptionsOf('publish', options, 'self')
       const self = options?.self ?? true
-      if (typeof self !== 'boolean') this.host.warnOfSelf(this.name, self)
+      if (typeof self !== 'boolean') {
+        const message = `The option self of publish must be true or false, not ${shown(self, "'")}.`
+        throw new HearsayError('ERR_CONFIG', message)
+      }
       const publishing = this.isTraced(channels.publish)
         ? this.publishTraced(data, self)
         : this.host.publish(this.name, data, self)

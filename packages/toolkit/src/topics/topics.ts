@@ -1,4 +1,3 @@
-import { shown } from '@hearsay/memberlist/internal'
 import type { GapReason } from '@hearsay/memberlist/links'
 import { share } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
@@ -34,7 +33,6 @@ export class Topics implements Feature {
   private readonly node: ClusterNode
   private readonly host: TopicHost
   private readonly warnings = new WarningInterval()
-  private hasWarnedOfSelf = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -48,7 +46,6 @@ export class Topics implements Feature {
         isListening ? this.subscribe(topic) : this.unsubscribe(topic),
       ready: (name) => node.keepAlive.during(node.pubsub.ready(name)),
       onUnhandledGap: (name, gap) => this.onUnhandledGap(name, gap),
-      warnOfSelf: (name, given) => this.warnOfSelf(name, given),
       nextSlice: () => node.pubsub.nextSlice(),
       member: () => node.self.name,
       failed: (what, error, name) => node.failed(what, error, { kind: 'topic', name }),
@@ -100,19 +97,6 @@ export class Topics implements Feature {
     logger.warn(
       `Messages from ${from} on ${JSON.stringify(name)} may have been lost (${reason}), and the ` +
         'adapter cannot tell its subscribers. `stats().messages.gaps` counts these cases.',
-    )
-  }
-
-  /**
-   * Warns once about a `self` option that is not a boolean. Earlier releases accepted any value, so
-   * we cannot throw.
-   */
-  private warnOfSelf(name: string, given: unknown): void {
-    if (this.hasWarnedOfSelf) return
-    this.hasWarnedOfSelf = true
-    this.node.logger.warn(
-      `A publish on ${JSON.stringify(name)} has self: ${shown(given, "'")}, which counts ` +
-        `as ${Boolean(given)}; pass true or false.`,
     )
   }
 

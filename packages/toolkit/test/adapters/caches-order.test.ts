@@ -35,12 +35,6 @@ describe('cacheable', () => {
   const read = (caches) => Promise.all(caches.map((each) => each.get('price')))
   const change = (cache, value) =>
     value === undefined ? cache.delete('price') : cache.set('price', value)
-  /** Sends a change as releases up to 0.4 do. */
-  const changeAsOld = ({ cluster }, value) => {
-    const event = value === undefined ? 'cache:delete' : 'cache:set'
-    const said = { event, key: 'price', value, cacheId: 'old', namespace: '' }
-    return internalsOf(cluster).topic('cacheable').send(said)
-  }
   const pairs = [
     [1, undefined],
     [1, 2],
@@ -61,20 +55,14 @@ describe('cacheable', () => {
     },
   )
 
-  it.each(pairs)(
-    'never lets the earlier value %s overwrite the later value %s, even if one writer runs a hearsay version that sends no timestamps',
-    { tags: 'slow' },
-    async (first, second) => {
-      for (const old of [0, 1]) {
-        const { all, overtake } = await start(500)
-        const caches = all.map((each, index) => index !== old && open(each))
-        const make = (index, value) => () =>
-          index === old ? changeAsOld(all[index], value) : change(caches[index], value)
-        await overtake(make(0, first), make(1, second))
-        expect([second, undefined]).toContain(await caches[2].get('price'))
-      }
-    },
-  )
+  it('drops a change without a valid timestamp', async () => {
+    const { world, all, run } = await start()
+    const cache = open(all[1])
+    await world.advance(1_000)
+    const change = { event: 'cache:set', key: 'price', value: 1, cacheId: 'x', namespace: '' }
+    await run(internalsOf(all[0].cluster).topic('cacheable').send(change))
+    expect(await cache.get('price')).toBeUndefined()
+  })
 
   it('ends up with the same value in every process after concurrent writes to one key', async () => {
     const { world, all, run } = await start(0)

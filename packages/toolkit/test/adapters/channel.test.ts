@@ -1,8 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Channel } from '../../src/adapters/channel/channel.ts'
-import { internalsOf } from '../../src/adapters/support/internals.ts'
-import { encodeOne } from '../../src/codec/values.ts'
 import { runs } from './runs.ts'
 import { virtualCluster } from './virtual.ts'
 
@@ -50,19 +48,6 @@ it('a channel never throws, breaks a link or silently loses a message, whatever 
     }),
     { ...runs(30), examples: [['large', 'x'.repeat(1_024 * 1_024)]] },
   )
-})
-
-it('a channel reassembles a message that hearsay 0.4 or earlier has sent in parts', async () => {
-  const { network, members } = await virtualCluster(2)
-  const heard: unknown[] = []
-  new Channel(members[1], 'rows').subscribe((message) => heard.push(message))
-  await network.advance(20)
-  const { form, data } = encodeOne({ text: 'in two parts' })
-  const topic = internalsOf(members[0]).topic('rows')
-  await topic.send({ form, bytes: data.subarray(0, 5), left: 1 })
-  await topic.send({ form, bytes: data.subarray(5), left: 0 })
-  await network.advance(20)
-  expect(heard).toEqual([{ text: 'in two parts' }])
 })
 
 it('a channel preserves Date values when it has to fall back on a JSON-like conversion of a message', async () => {

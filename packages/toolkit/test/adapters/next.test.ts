@@ -35,17 +35,14 @@ it('when many Next.js cache tags are revalidated, a running process receives eac
   const [one, other] = all
   await one.revalidate(tags('order', 300))
   expect(other.applied).toEqual(tags('order', 300))
-  expect(other.process.cluster.stats().maps).toMatchObject({ keys: 33, tombstones: 0, bytes: 0 })
+  expect(other.process.cluster.stats().maps).toMatchObject({ keys: 32, tombstones: 0, bytes: 0 })
   expect((await join()).applied).toEqual([EVERYTHING])
-  // A process of release 0.4 applies the tag of each record at its start.
-  expect(Array.from(other.map, ([, { tag }]) => tag)).toContain(EVERYTHING)
 })
 
-it('a new Next.js process revalidates exactly the tags that were revalidated before it started, including those recorded by hearsay 0.4', async () => {
+it('a new Next.js process revalidates exactly the tags that were revalidated before it started', async () => {
   const { all, join } = await start(1)
   await all[0].revalidate(['price', 'stock', 'price'])
-  await all[0].map.set('hash', { tag: 'old', at: 0, by: 'other' })
-  expect((await join()).applied.toSorted()).toEqual(['old', 'price', 'stock'])
+  expect((await join()).applied.toSorted()).toEqual(['price', 'stock'])
 })
 
 it.each([

@@ -48,7 +48,6 @@ it('a client that recovers its session on another server gets each broadcast onc
 it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   ['a gap', (recovery) => recovery.log.markGap()],
   ['a broadcast that never arrived', (recovery) => recovery.record([], everyone, 'x', 3)],
-  ['a broadcast of release 0.1', (recovery) => recovery.record([], everyone, 'y', undefined)],
   ['maxDisconnectionDuration', (_recovery, clock) => (clock.now += 120_001)],
 ])('a Socket.IO client cannot recover its session after %s', (_what, happen) => {
   const clock = { now: 1_000_000 }

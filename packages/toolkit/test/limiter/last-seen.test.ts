@@ -356,24 +356,18 @@ it('a rate limit reset is not undone by a count that a leaving process has yet t
   expect(await tryAt([all[0]])).toBe(keys.length)
 })
 
-it('while a limiter does not know the hearsay version of the process that owns a key, it refuses the key only if its limit is used up', async () => {
+it('while a limiter has not received the state of the process that owns a key, it refuses the key only if its limit is used up', async () => {
   const { world, all, useUp } = await start(hosts['cluster.limiter'], 2)
   await useUp(all[1])
   all[1].node.use(Limiters).counts.entries.sweep(Number.POSITIVE_INFINITY, keys.length)
-  const unknown = { isKnown: () => false, remembers: () => false, isLegacy: () => true }
-  Object.assign(all[0].node.use(Limiters).peers, unknown)
+  const { state, view } = all[0].node
+  const instanceOf = state.instanceOf.bind(state)
+  view.relay(all[1].name, view.statusOf(all[1].name))
+  state.instanceOf = (name) => (name === all[1].name ? undefined : instanceOf(name))
   const fresh = range(12 * LIMIT).map((index) => `fresh ${index % 12}`)
   const tries = [...keys, ...fresh].map((key) => all[0].limits.passes(key))
   const expected = [...keys.map(() => false), ...fresh.map(() => true)]
   expect(await world.during(Promise.all(tries))).toEqual(expected)
-})
-
-it('a process keeps all its rate limit counts locally if fewer than `minimum` processes are present and a peer runs an older hearsay version', async () => {
-  const { all, useUp } = await start(hosts['cluster.limiter'], 2, {}, { minimum: 3 })
-  const { peers, counts } = all[0].node.use(Limiters)
-  peers.isEarlierRelease = (name) => name === all[1].name
-  await useUp(all[0])
-  expect([counts.size, peers.progress.unsettled]).toEqual([keys.length, []])
 })
 
 describe('a rate limit key that was blocked while the process that owns it was stalled', () => {

@@ -212,7 +212,7 @@ describe('the codec for a batch of limiter.take() calls', () => {
     fc.assert(
       fc.property(take, fc.nat(24), (one, cut) => {
         expect(
-          decodeCount(wire.takes, encode(wire.numberedTakes, [one], 'view').subarray(0, -1 - cut)),
+          decodeCount(wire.takes, encode(wire.takes, [one], 'view').subarray(0, -1 - cut)),
         ).toBeUndefined()
       }),
     )
@@ -221,7 +221,7 @@ describe('the codec for a batch of limiter.take() calls', () => {
   it('preserves the calls, their order and their results', () => {
     fc.assert(
       fc.property(fc.array(take), (takes) => {
-        expect(decodeCount(wire.takes, encode(wire.numberedTakes, takes, 'view'))).toEqual({
+        expect(decodeCount(wire.takes, encode(wire.takes, takes, 'view'))).toEqual({
           view: 'view',
           takes,
         })

@@ -142,19 +142,17 @@ it("when an adapter's topic has no gap handler, missed messages are counted and 
   expect(b.cluster.stats().messages.gaps).toBe(4)
 })
 
-it('publish() treats a non-boolean `self` as truthy or falsy, and warns once', async () => {
+it('publish() rejects a non-boolean `self`, and sends nothing', async () => {
   await using world = new Deployment(1)
-  const { cluster, warnings } = await world.join({})
+  const { cluster } = await world.join({})
   const topic = cluster.topic('t')
   const heard = []
   topic.subscribe((data) => heard.push(data))
   const publishAll = (values) =>
     Promise.all(values.map((self) => topic.publish(`${self}`, { self })))
   await world.during(publishAll([true, false, undefined, null]))
-  expect(warnings).toEqual([])
-  await world.during(publishAll(['no', 0, 1]))
-  expect(heard).toEqual(['true', 'undefined', 'null', 'no', '1'])
-  expect(warnings).toEqual([
-    `A publish on "t" has self: 'no', which counts as true; pass true or false.`,
-  ])
+  await expect(topic.publish('no', { self: 'no' })).rejects.toThrow(
+    "The option self of publish must be true or false, not 'no'.",
+  )
+  expect(heard).toEqual(['true', 'undefined', 'null'])
 })

@@ -78,15 +78,6 @@ describe.each([1, 3])('in a cluster of %i, the timeout error of a call to an obj
     expect(message).toMatch(/It may have run.$/)
   })
 
-  it('does not report a cycle based only on a guess about a nested call, such as the guesses that hearsay 0.7 publishes', async () => {
-    const { world, all, rooms } = await setUp(count)
-    const slow = errorOf(rooms.get('a').visitAtOnce('b', 40_000))
-    await world.advance(20_000)
-    const guess = { task: 'sleep', key: keyOf('room', 'a'), label: 'a', isCertain: false }
-    all[0].node.state.set(WAITS + keyOf('room', 'b'), guess)
-    expect((await slow).message).toMatch(/call to room "b".$/)
-  })
-
   it('does not blame the calls that are queued behind a slow method', async () => {
     const { world, rooms } = await setUp(count)
     const slow = errorOf(rooms.get('a').sleep(40_000))

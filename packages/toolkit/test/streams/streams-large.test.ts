@@ -101,7 +101,7 @@ describe('a large stream', () => {
     expect(all[1].cluster.stats().streams.count).toBe(1)
   })
 
-  it('is not handed over to a process that has too little memory or runs an older hearsay version', async () => {
+  it('is not handed over to a process that has too little memory or does not support streams', async () => {
     const { all } = await join(4_096, 4_096, 64, 4_096)
     all[3].node.requests.handle(COPY, anything, () => 0)()
     await answers(all[0]).start('chat', () => large)

@@ -202,7 +202,7 @@ describe('streams under faults', () => {
     expect(all[0].warnings).toEqual([expect.stringContaining('drainTimeoutMs')])
   })
 
-  it('are not handed over to a process that does not support streams, such as one that runs an older hearsay version', async () => {
+  it('are not handed over to a process that does not support streams', async () => {
     const { all } = await deploy(3)
     for (const name of [FIND, 'hearsay:stream-adopt'])
       all[2].node.requests.handle(name, anything, () => 0)()

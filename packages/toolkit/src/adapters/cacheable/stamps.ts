@@ -5,8 +5,8 @@ import type { CancelTimer, Clock } from '../../runtime/runtime.ts'
 
 export interface Change {
   readonly cacheId: string
-  /** The logical time of the change. Releases up to 0.4 do not send it. */
-  readonly stamp?: number
+  /** The logical time of the change. */
+  readonly stamp: number
 }
 
 /**
@@ -21,8 +21,8 @@ interface Latest {
   readonly stamp: number
   /**
    * Changes with a stamp up to this value may be outdated, so the cache deletes the key instead of
-   * applying them. We cannot be sure of their order, because an earlier message had no stamp or we
-   * have discarded its stamp.
+   * applying them. We cannot be sure of their order, because we have discarded the stamp of
+   * an earlier change.
    */
   readonly unsureUpTo: number
   /** Whether several caches have changed the key. */
@@ -34,8 +34,6 @@ interface Latest {
  * burst of changes would push the stamps ahead of the wall clock.
  */
 const PER_MS = 1_000
-/** We assume that the clocks of other processes are at most this far ahead of ours. */
-const SKEW_MS = 1_000
 const GENERATION_MS = 30_000
 /**
  * The latest stamp of each key is kept in one of two maps (generations), a recent and an older one.
@@ -82,22 +80,17 @@ export class Stamps {
   }
 
   /** Records a change, and returns whether the cache must apply it, ignore it or delete the key. */
-  judge(key: string, { cacheId, stamp: given }: Change): Verdict {
+  judge(key: string, { cacheId, stamp }: Change): Verdict {
     const latest = this.latestOf(key)
     const isShared = latest !== undefined && (latest.isShared || latest.cacheId !== cacheId)
-    if (given === undefined || !Number.isSafeInteger(given)) {
-      const stamp = this.next()
-      this.keep(key, { cacheId, stamp, unsureUpTo: stamp + SKEW_MS * PER_MS, isShared })
-      return isShared ? 'forget' : 'apply'
-    }
-    this.highestStamp = Math.max(this.highestStamp, given)
+    this.highestStamp = Math.max(this.highestStamp, stamp)
     const unsureUpTo = latest?.unsureUpTo ?? this.forgottenUpTo
     const isLatest =
       latest === undefined ||
-      given > latest.stamp ||
-      (given === latest.stamp && cacheId > latest.cacheId)
-    this.keep(key, { ...(isLatest ? { cacheId, stamp: given } : latest), unsureUpTo, isShared })
-    if (given <= unsureUpTo) return 'forget'
+      stamp > latest.stamp ||
+      (stamp === latest.stamp && cacheId > latest.cacheId)
+    this.keep(key, { ...(isLatest ? { cacheId, stamp } : latest), unsureUpTo, isShared })
+    if (stamp <= unsureUpTo) return 'forget'
     return isLatest ? 'apply' : 'ignore'
   }
 

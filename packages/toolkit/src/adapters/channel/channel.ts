@@ -9,7 +9,6 @@ import { internalsOf } from '../support/internals.ts'
 import { fitName } from '../support/names.ts'
 import { asJson } from './as-json.ts'
 import { BackPressure } from './back-pressure.ts'
-import { isPart, isWhole, type Part, Parts } from './legacy-parts.ts'
 
 const isObject = fields({})
 
@@ -50,7 +49,7 @@ const warnedOfLeaving = new WeakSet<Cluster>()
  */
 export class Channel<Message extends object> {
   private readonly cluster: Cluster
-  private readonly topic: Topic<Message | Part>
+  private readonly topic: Topic<Message>
 
   constructor(cluster: Cluster, name: string) {
     this.cluster = cluster
@@ -98,23 +97,15 @@ export class Channel<Message extends object> {
     // This process has left the cluster. Do not throw, because the application could not catch the
     // error. `send` logs a warning about this situation.
     if (node.isClosed) return stopOf(() => undefined)
-    const parts = new Parts()
-    const collect = (from: string, part: Part): void => {
-      const whole = parts.add(from, part)
-      if (whole?.message !== undefined) listener(whole.message as Message)
-      else if (whole !== undefined) topic.missed({ from, reason: 'missed' })
-    }
     const stops = [
-      topic.subscribe((message, { from }) => {
+      topic.subscribe((message) => {
         // The listener returns no promise, but the library may pass the message on through
         // promises, as GraphQL's iterators do. Tell the scheduler, which limits how many such
         // callbacks it runs in one batch.
         node.slices.countAsync()
-        if (isObject(message) && isWhole(message)) listener(message as Message)
-        else if (isPart(message)) collect(from, message)
+        if (isObject(message)) listener(message as Message)
         else node.countMalformed()
       }),
-      topic.onGapQuietly(({ from }) => parts.drop(from)),
     ]
     if (missed !== undefined) {
       stops.push(isRepaired ? topic.on('gap', missed) : topic.onGapQuietly(missed))

@@ -28,10 +28,7 @@ export interface ThrottlerRecord {
 export interface Recorded extends ThrottlerRecord {
   /** How many of `totalHits` were reserved for later requests. */
   reserved?: number
-  /**
-   * The time until the key is unblocked or, if it is not blocked, until its oldest hit expires.
-   * Releases up to 0.5 do not send this field.
-   */
+  /** The time until the key is unblocked or, if it is not blocked, until its oldest hit expires. */
   lastsMs?: number
 }
 

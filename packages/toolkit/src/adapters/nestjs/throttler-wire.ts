@@ -2,7 +2,7 @@ import type { Codec } from '../../limiter/owned/wire.ts'
 import type { Copy, Hit, Recorded } from './hit-log.ts'
 
 /** The wire format of every throttler record: one string followed by finite numbers. */
-export type Row = readonly [text: string, ...numbers: number[]]
+type Row = readonly [text: string, ...numbers: number[]]
 
 function rows<Item>(min: number, of: (item: Item) => Row, from: (row: Row) => Item): Codec<Item> {
   return {
@@ -27,7 +27,7 @@ export const takes = rows<Hit>(
 )
 
 export const results = rows<Recorded>(
-  5,
+  6,
   (r) => [
     '',
     r.totalHits,
@@ -37,7 +37,7 @@ export const results = rows<Recorded>(
     r.reserved ?? 0,
     r.lastsMs ?? 0,
   ],
-  ([, totalHits, timeToExpire, blocked, timeToBlockExpire, reserved, lastsMs = 0]) => {
+  ([, totalHits, timeToExpire, blocked, timeToBlockExpire, reserved, lastsMs]) => {
     return { totalHits, timeToExpire, isBlocked: blocked > 0, timeToBlockExpire, reserved, lastsMs }
   },
 )

@@ -14,7 +14,6 @@ import {
   seconds,
   type ThrottlerRecord,
 } from './hit-log.ts'
-import { legacyHits } from './legacy/hits.ts'
 import { ThrottlerAccess } from './throttler-access.ts'
 import { copies, results, takes } from './throttler-wire.ts'
 
@@ -42,7 +41,6 @@ export function throttlingOf(internals: Internals): Throttling {
  */
 export class Throttling extends OwnedState<Hit, Recorded, Copy> {
   readonly access: ThrottlerAccess
-  protected readonly legacy
   protected readonly caches
   /**
    * Used when the process that owns a key does not reply. It counts the key's hits locally, against
@@ -56,8 +54,7 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
     const table = new HitLog(node.clock, share)
     const scope = { name: 'throttling', handler: HANDLER } as const
     const kind = { ...scope, answerMs: 500, takes, results, copies, asWindowTake, stateAfter }
-    super(node, { ...kind, table }, ownerTimings)
-    this.legacy = legacyHits(this, table)
+    super(node, { ...kind, isNumbered: false, table }, ownerTimings)
     this.fallback = new HitLog(node.clock, share)
     this.reserves = new Reserves(node.clock, share)
     this.caches = [this.fallback.entries, this.reserves]

@@ -16,27 +16,21 @@ export interface Durations {
 
 export type Apply = (tags: string[], durations: Durations | undefined) => Promise<void>
 
-/**
- * One revalidation, as stored in the replicated map. Releases up to 0.4 use one key per tag, and
- * write neither `writes` nor `since`.
- */
+/** One revalidation, as stored in the replicated map. */
 interface Revalidation {
   readonly tag: string
   readonly durations?: Durations
   readonly at: number
   /** The id of the process that revalidated the tag. That process ignores the record. */
   readonly by: string
-  /**
-   * Numbers the writes to this map key, starting at 1. The special value 0 marks a record for
-   * processes that start later. Processes that are already running ignore such a record.
-   */
-  readonly writes?: number
+  /** Numbers the writes to this map key, starting at 1. */
+  readonly writes: number
   /**
    * The number of the write that first stored this tag under this map key. Keys are reused for
    * other tags. A receiver that has not seen write number `since - 1` may have missed the previous
    * tag.
    */
-  readonly since?: number
+  readonly since: number
 }
 
 interface Slot {
@@ -61,7 +55,6 @@ const SHARE_BYTES_PER_RECORD = 8_192
 class TagRing {
   readonly by = randomUUID()
   readonly everything: Slot = { key: `${this.by}:all`, tag: EVERYTHING, writes: 0, since: 0 }
-  hasWrapped = false
   private readonly slots: Slot[] = []
   private readonly byTag = new Map<string, Slot>()
   private oldest = 0
@@ -77,7 +70,6 @@ class TagRing {
     const isFull = slots.length >= size
     if (!isFull) slots.push({ key: `${this.by}:${slots.length}`, tag, writes: 0, since: 0 })
     const slot = slots[isFull ? this.oldest++ % slots.length : slots.length - 1]
-    this.hasWrapped ||= isFull
     this.byTag.delete(slot.tag)
     this.byTag.set(tag, Object.assign(slot, { tag, since: slot.writes + 1 }))
     return slot
@@ -143,11 +135,6 @@ export class TagLog {
     const size = Math.ceil(maxRecords / 2 / (this.node.membership.peers.length + 1))
     if (tags.length > size) return await this.revalidateEverything()
     const writes = tags.map((tag) => this.write(ring.slotOf(tag, size), durations))
-    // Releases up to 0.4 cannot detect that tags were overwritten. In case a process of such a
-    // release starts later, leave a record that makes it revalidate everything.
-    if (ring.hasWrapped && !map.has(ring.everything.key)) {
-      writes.push(this.write(ring.everything, undefined, 0))
-    }
     const isStored = (await Promise.all(writes)).every(Boolean)
     if (!isStored || map.size > maxRecords) await this.fold()
   }
@@ -161,7 +148,7 @@ export class TagLog {
       // everything.
       this.ring = new TagRing()
       await this.revalidateEverything()
-    } else if (value.by !== this.ring.by && value.writes !== 0) {
+    } else if (value.by !== this.ring.by) {
       const isComplete = this.see(key, value) === 'in order'
       await (isComplete
         ? this.apply([value.tag], this.remainingDurations(value))
@@ -169,9 +156,9 @@ export class TagLog {
     }
   }
 
-  private see(key: string, { writes, since = 0 }: Revalidation): 'in order' | 'after a gap' {
+  private see(key: string, { writes, since }: Revalidation): 'in order' | 'after a gap' {
     const before = this.seen.get(key) ?? 0
-    if (writes !== undefined) this.seen.set(key, Math.max(before, writes))
+    this.seen.set(key, Math.max(before, writes))
     return since > before + 1 ? 'after a gap' : 'in order'
   }
 
@@ -216,8 +203,8 @@ export class TagLog {
    * Stores a revalidation under the slot's map key. Resolves with false if the map is full or the
    * record is too large.
    */
-  private async write(slot: Slot, durations: Durations | undefined, step = 1): Promise<boolean> {
-    slot.writes += step
+  private async write(slot: Slot, durations: Durations | undefined): Promise<boolean> {
+    slot.writes++
     const { key, ...numbered } = slot
     const origin = { at: this.node.clock.wallNow(), by: this.ring.by }
     try {

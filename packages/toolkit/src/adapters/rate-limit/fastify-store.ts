@@ -36,8 +36,7 @@ const servingByOptions = new WeakMap<FastifyStoreOptions, Serving>()
 
 /**
  * The limit and window of the plugin's first unnamed registration. Unnamed registrations with these
- * values use the counter name `fastify`. That keeps them compatible with release 0.1, which uses
- * this name.
+ * values use the counter name `fastify`. Processes must agree on that name to share their counts.
  */
 let firstRule: string | undefined
 

@@ -87,7 +87,7 @@ const heartbeats: ReadonlySet<MessageType> = new Set([
 const SWEEP_MS = 10_000
 /**
  * Flags for `fetchSockets` that ask each server to reply with one dummy socket, which is in every
- * room of that server. Releases up to 0.5 reply with their real sockets.
+ * room of that server.
  */
 const ROOMS_ONLY = { timeout: ANSWER_MS, roomsOnly: true }
 

@@ -5,10 +5,7 @@ import type { SavedSession } from './sessions.ts'
 
 /** Socket.IO's packet type for an event from `emit`. */
 export const EVENT = 2
-/**
- * Our own message type for sharing a session. Socket.IO ignores unknown types, and so does our
- * release 0.1, which does not know this type.
- */
+/** Our own message type for sharing a session. */
 export const SESSION = 'session'
 
 export interface Packet {
@@ -28,8 +25,8 @@ export interface Broadcast {
   readonly packet: Packet
   readonly opts: Target
   /**
-   * The sequence number of this broadcast among the sender's recoverable broadcasts. Release 0.1
-   * does not send it.
+   * The sequence number of this broadcast among the sender's recoverable broadcasts. Other
+   * broadcasts have none.
    */
   readonly sequence?: number
 }

@@ -65,7 +65,7 @@ export class Recovery {
 
   /**
    * Logs a broadcast that is about to be delivered. Returns its offset, and the rooms to exclude.
-   * @param sequence undefined for a local broadcast, and for a broadcast from release 0.1
+   * @param sequence undefined for a local broadcast, which no other server delivers
    */
   record(
     given: readonly unknown[],
@@ -77,10 +77,6 @@ export class Recovery {
     const data = uid === this.uid ? (snapshot(given) ?? []) : given
     const except = new Set(options.except)
     if (sequence === undefined) {
-      // Without a sequence number, we cannot tell whether a client got this broadcast from another
-      // server. So mark a gap, which prevents recovery from any earlier position. A local broadcast
-      // needs no gap, because no other server delivers it.
-      if (options.flags?.local !== true) this.log.markGap()
       const origin = { sender: this.localSender, sequence: ++this.localSequence }
       return { offset: this.log.append({ ...origin, data, options }), except }
     }

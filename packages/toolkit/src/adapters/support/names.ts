@@ -4,7 +4,7 @@ import { RESERVED } from '../../common/checks.ts'
 
 /**
  * Hashes a name from an adapted library if peers would reject it as too long or malformed. Any
- * other name stays unchanged, so that it matches the name that earlier releases use.
+ * other name stays unchanged.
  */
 export function fitName(
   name: string,

@@ -39,8 +39,8 @@ export class Resources<Row> {
  * `resource`. The map is global because a bundler may give `fence` and the coordinator separate
  * copies of this module.
  */
-export function localWatchers<Watcher>(engine: string): Map<string | undefined, Watcher> {
-  const shared = globalThis as Record<symbol, Map<string | undefined, Watcher> | undefined>
+export function localWatchers<Watcher>(engine: string): Map<string, Watcher> {
+  const shared = globalThis as Record<symbol, Map<string, Watcher> | undefined>
   const key = Symbol.for(`hearsay.fence-watchers.${engine}.1`)
   shared[key] ??= new Map()
   return shared[key]

@@ -16,11 +16,8 @@ interface LeaseRow {
   readonly database: string
   readonly id: string
   readonly name: string
-  /**
-   * The id of the holder's `FencedTransactions`, where `fence` records the transaction. A lease
-   * from version 0.6 or earlier has none.
-   */
-  readonly watcher?: string
+  /** The id of the holder's `FencedTransactions`, where `fence` records the transaction. */
+  readonly watcher: string
 }
 
 const WRITE_CONFLICT = '112'

@@ -40,10 +40,9 @@ interface LeaseRow {
   readonly leaseMs: number
   /**
    * The key under which `watchers` stores the lease holder's connection pool. `fence` may need that
-   * pool to check that the application's transaction is open. Missing in a lease from version 0.7
-   * or earlier.
+   * pool to check that the application's transaction is open.
    */
-  readonly watcher?: string
+  readonly watcher: string
 }
 
 const IN_TRANSACTION = 1

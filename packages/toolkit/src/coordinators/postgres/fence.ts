@@ -11,7 +11,6 @@ import {
 } from '../database/libraries.ts'
 import { watchers } from './heartbeats.ts'
 import { markSql, mayEndSql, maySeeSql } from './idle-fences.ts'
-import { hasOlderSql } from './older-releases.ts'
 import { confineToTransaction, postgresJsOf, UNCONFINED } from './postgres-js.ts'
 import { RECORD_NAME } from './record.ts'
 
@@ -37,13 +36,13 @@ interface LeaseRow {
   readonly app: string
   readonly name: string
   readonly leaseMs: number
-  /** The role of hearsay's own connections. A lease from version 0.5 or earlier has none. */
-  readonly role?: string
+  /** The role of hearsay's own connections. */
+  readonly role: string
   /**
    * The id of the holder's `Heartbeats`. `fence` registers the transaction there, so that it does
-   * not time out. A lease from version 0.6 or earlier has none.
+   * not time out.
    */
-  readonly watcher?: string
+  readonly watcher: string
 }
 
 const IDENTIFIER = /^(?:[\w$]+|"(?:[^"]|"")+")$/
@@ -101,10 +100,10 @@ export async function fence(
     const isConfined = postgresJs !== '3' || (await confineToTransaction(client))
     const timeout =
       idleTimeoutMs === undefined
-        ? defaultTimeoutSql(table, row, ownMs, watcher !== undefined)
+        ? defaultTimeoutSql(row, ownMs, watcher !== undefined)
         : `'${idleTimeoutOf(idleTimeoutMs, row.leaseMs)}'`
     // FOR KEY SHARE blocks a new holder, but not this holder's renewals.
-    const lockRow = `(SELECT concat_ws(' ', 'held', ${maySeeSql(literal(row.role ?? ''))},
+    const lockRow = `(SELECT concat_ws(' ', 'held', ${maySeeSql(literal(row.role))},
         ${markSql(idleTimeoutMs === undefined ? undefined : timeout)},
         set_config(${IDLE_TIMEOUT}, ${timeout}, true))
       FROM ${table} AS lease
@@ -157,18 +156,17 @@ function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Gran
  * would also hit a healthy process. Other processes then end a frozen transaction. In both cases we
  * keep the session's own timeout if it is shorter, but raise it to at least `leaseMs`.
  *
- * Other processes cannot end the transaction if hearsay's role lacks the privileges, or if they run
- * an older release. The next holder then has to wait for the timeout, so we set it to `leaseMs`.
+ * Other processes cannot end the transaction if hearsay's role lacks the privileges. The next holder
+ * then has to wait for the timeout, so we set it to `leaseMs`.
  */
 function defaultTimeoutSql(
-  table: string,
-  { leaseMs, role = '' }: LeaseRow,
+  { leaseMs, role }: LeaseRow,
   ownMs: number,
   hasHeartbeats: boolean,
 ): string {
   const limitMs = Math.min(ownMs || Infinity, hasHeartbeats ? BACKSTOP * leaseMs : Infinity)
   const usualMs = limitMs === Infinity ? 0 : Math.ceil(Math.max(limitMs, leaseMs))
-  return `CASE WHEN ${mayEndSql(literal(role), 'session_user')} AND NOT ${hasOlderSql(table)}
+  return `CASE WHEN ${mayEndSql(literal(role), 'session_user')}
     THEN '${usualMs}' ELSE '${leaseMs}' END`
 }
 

@@ -17,7 +17,7 @@ export const NEEDS_FILLFACTOR = `relname = 'hearsay_leases' AND pg_has_role(relo
   AND concat(reloptions) NOT LIKE '%fillfactor=%'`
 
 /**
- * Sets the fillfactor of a table that an earlier release created. The statement's lock blocks no
+ * Sets the fillfactor of a table that was created without one. The statement's lock blocks no
  * reads or writes, and the statement waits neither for a vacuum nor for a standby. A failure is
  * ignored, because the next process that starts tries again.
  */

@@ -36,8 +36,7 @@ export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
 /**
  * Builds SQL that takes the advisory locks by which other sessions recognize a fenced transaction.
  * If `fence` was given an `idleTimeoutMs`, the lease's lock key is hashed with a different seed.
- * That hides the transaction from hearsay 0.6, which would ignore the timeout and end the
- * transaction after `leaseMs`.
+ * That seed tells other processes to respect the timeout, which a second lock holds.
  */
 export function markSql(timeoutMs: string | undefined): string {
   const lock = (key: string): string => `pg_try_advisory_xact_lock_shared(${key})`

@@ -1,14 +1,19 @@
 import { LISTED_MS, MAX_EXPIRED, type MemberRow, type MemberTable } from '../database/discovery.ts'
 import type { Database, Statement } from './database.ts'
 import { HAS_FENCES, MAY_SEE_LOCKS } from './idle-fences.ts'
-import { ENDS_FENCES, noteOlderSql } from './older-releases.ts'
+
+/**
+ * The suffix of every instance id in the member table. If a row lacks it, 0.14 shortens the idle
+ * timeout of its fenced transactions.
+ */
+const ENDS_FENCES = '+fences'
 
 const lookupSql = (schema: string): string => `
   WITH registered AS (
     INSERT INTO ${schema}.hearsay_members (app, instance, address, expires_at)
     VALUES ($1, $2, $3, now() + interval '${LISTED_MS} ms')
     ON CONFLICT (app, instance) DO UPDATE SET address = $3, expires_at = excluded.expires_at)
-  SELECT instance, address, extract(epoch FROM expires_at) AS expiry FROM ${schema}.hearsay_members
+  SELECT address, extract(epoch FROM expires_at) AS expiry FROM ${schema}.hearsay_members
   WHERE app = $1 AND instance <> $2 AND expires_at > now()`
 
 // Looks for an expired lease. The scan is costly, since it reads every row version of every lease.
@@ -38,11 +43,7 @@ export class PostgresMembers implements MemberTable {
     // committed, so two processes that start together could otherwise miss each other.
     if (!this.isRegistered) await this.database.query(statement, signal)
     this.isRegistered = true
-    const rows = await this.database.query<'instance' | 'address' | 'expiry'>(statement, signal)
-    if (rows.some((row) => !row.instance.endsWith(ENDS_FENCES))) {
-      const note: Statement = (schema) => ({ text: noteOlderSql(schema), values: [this.app] })
-      await this.database.query(note, signal)
-    }
+    const rows = await this.database.query<'address' | 'expiry'>(statement, signal)
     return rows.map(({ address, expiry }) => ({ address, expiry: Number(expiry) }))
   }
 

@@ -43,8 +43,8 @@ export interface Candidates {
 /**
  * Returns the schemas to try. We normally use the default schema: the one on the search path with
  * which a session starts. We ignore a path that was SET on this session. But a pooler may set a
- * path on purpose, and version 0.5 always used the session's path. So we use the session's schema
- * in three cases:
+ * path on purpose, and existing tables may be on the session's path. So we use the session's
+ * schema in three cases:
  * - The startup options name it.
  * - Running processes of the application use it.
  * - The application has rows in it, and none in the default schema.

@@ -2,7 +2,7 @@ import { nextTurn } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { LastSeen } from '../seen/last-seen.ts'
 import { MAX_BATCH } from './batcher.ts'
-import type { Keyed, Kind, Legacy, Table } from './kind.ts'
+import type { Keyed, Kind, Table } from './kind.ts'
 import type { OwnerPeers } from './peers.ts'
 import { decode, encode, keyCodec } from './wire.ts'
 
@@ -32,7 +32,6 @@ export class CountHandover<Copy extends Keyed> {
   private readonly kind: Kind<unknown, unknown, Copy>
   private readonly table: Table<unknown, unknown, Copy>
   private readonly seen: LastSeen
-  private readonly legacy: () => Legacy<never, unknown, Copy>
   /**
    * The hash of the list of key owners when the latest handover pass began. If the current hash
    * differs, `run` checks every local key for a new owner.
@@ -53,7 +52,6 @@ export class CountHandover<Copy extends Keyed> {
     peers: OwnerPeers,
     kind: Kind<unknown, unknown, Copy>,
     seen: LastSeen,
-    legacy: () => Legacy<never, unknown, Copy>,
   ) {
     const { table, copies: codec } = kind
     this.node = node
@@ -61,7 +59,6 @@ export class CountHandover<Copy extends Keyed> {
     this.kind = kind
     this.table = table
     this.seen = seen
-    this.legacy = legacy
     const copiesOf = (keys: string[]): Copy[] => keys.flatMap((key) => table.copy(key) ?? [])
     peers.respond(
       peers.handlers.fetch,
@@ -89,7 +86,6 @@ export class CountHandover<Copy extends Keyed> {
     const data = encode(keyCodec, keys)
     const fetchFrom = async (member: string): Promise<void> => {
       const timeoutMs = FETCH_PART * kind.answerMs + 1.5 * peers.roundTrips.msTo(member)
-      if (peers.isLegacy(member)) return void (await this.legacy().fetch?.(member, keys, timeoutMs))
       const answer = await peers.request(member, peers.handlers.fetch, data, timeoutMs)
       for (const copy of (answer && decode(kind.copies, answer)) ?? []) this.table.merge(copy)
     }
@@ -240,7 +236,7 @@ export class CountHandover<Copy extends Keyed> {
       // Save the counts in `LastSeen` before we forget the entries below. `store` saved them before
       // its request, but `LastSeen` drops a key's count if we become the key's owner again
       // meanwhile.
-      if (this.peers.remembers(owner)) this.remember(copies, this.peers.instanceOf(owner))
+      this.remember(copies, this.peers.instanceOf(owner))
       for (const copy of copies) {
         // Forget an entry only if its owner has acknowledged it and still owns the key, and the
         // entry has not been written since. A receiver that sees different owners may have sent the
@@ -259,16 +255,11 @@ export class CountHandover<Copy extends Keyed> {
 
   private async store(owner: string, copies: readonly Copy[]): Promise<boolean> {
     const { peers } = this
-    // Send nothing until we know which release the owner runs. Until then it seems to need the
-    // legacy protocol, whose request would overwrite the owner's count instead of merging with it.
-    if (!peers.isKnown(owner)) return false
-    if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
-    if (peers.remembers(owner)) {
-      this.remember(copies, peers.instanceOf(owner))
-      // An owner that was away may return with a reset from before these keys used up their limits.
-      const usedUp = copies.flatMap(({ key }) => this.table.usedUpTally?.(key) ?? [])
-      if (usedUp.length > 0)
-        peers.send([owner], peers.handlers.restore, encode(this.seen.codec, usedUp))
+    this.remember(copies, peers.instanceOf(owner))
+    // An owner that was away may return with a reset from before these keys used up their limits.
+    const usedUp = copies.flatMap(({ key }) => this.table.usedUpTally?.(key) ?? [])
+    if (usedUp.length > 0) {
+      peers.send([owner], peers.handlers.restore, encode(this.seen.codec, usedUp))
     }
     const data = encode(this.kind.copies, copies)
     this.receivers.add(owner)

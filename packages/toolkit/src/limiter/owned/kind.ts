@@ -59,10 +59,7 @@ export interface Table<Take, Result, Copy> {
 }
 
 export interface Scope {
-  /**
-   * The name used in request handlers, member state and capabilities. It is part of the wire
-   * format.
-   */
+  /** The name used in request handlers and member state. It is part of the wire format. */
   readonly name: 'limiter' | 'throttling'
   /**
    * If set, only the processes that announce a request handler of this name own keys. By default
@@ -80,16 +77,8 @@ export interface Kind<Take, Result, Copy> extends Scope {
   readonly answerMs: number
   readonly table: Table<Take, Result, Copy>
   readonly takes: Codec<Take>
-  /**
-   * Encodes operations for owners that run release 0.5 or earlier. Omit it if those releases can
-   * read the `takes` codec.
-   */
-  readonly earlierTakes?: Codec<Take>
-  /**
-   * The codec for an owner that can read the logical time of an operation. Without this codec,
-   * operations get no logical time.
-   */
-  readonly numberedTakes?: Codec<Take>
+  /** Whether operations carry a logical time, which orders them against a `set` or `delete`. */
+  readonly isNumbered: boolean
   readonly results: Codec<Result>
   readonly copies: Codec<Copy>
   /**
@@ -98,15 +87,4 @@ export interface Kind<Take, Result, Copy> extends Scope {
    */
   asWindowTake(take: Take): WindowTake
   stateAfter(take: Take, result: Result): KeyState
-}
-
-/**
- * A client for the rate limit protocol of an old release, used when a peer still runs that release.
- */
-export interface Legacy<Take, Result, Copy> {
-  count(member: string, takes: readonly Take[], timeoutMs: number): Promise<Result[] | undefined>
-  /** Sends entries to a member, and resolves with whether they have arrived. */
-  store(member: string, copies: readonly Copy[], timeoutMs: number): Promise<boolean>
-  /** Fetches the member's entries for these keys, and merges them into the local table. */
-  fetch?(member: string, keys: readonly string[], timeoutMs: number): Promise<unknown>
 }

@@ -12,7 +12,7 @@ import { Notices } from '../seen/notices.ts'
 import { CountRecovery } from '../seen/recovery.ts'
 import { type ResultCallback, TakeBatcher } from './batcher.ts'
 import { CountHandover } from './handover.ts'
-import type { Keyed, Kind, Legacy } from './kind.ts'
+import type { Keyed, Kind } from './kind.ts'
 import { OwnerPeers } from './peers.ts'
 import type { RoundTrips } from './round-trips.ts'
 import type { SlowOwners } from './slow-owners.ts'
@@ -64,7 +64,6 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   readonly peers: OwnerPeers
   readonly timings: OwnerTimings
   readonly handover: CountHandover<Copy>
-  protected abstract readonly legacy: Legacy<Take, Result, Copy>
   /** Further caches whose expired entries are swept together with the table's. */
   protected abstract readonly caches: readonly Cache[]
   protected readonly seen: LastSeen
@@ -90,7 +89,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     this.peers = peers
     this.timings = timings
     this.seen = new LastSeen(node.clock, node.memory.shares.limiters, timings.logicalClock)
-    this.handover = new CountHandover(node, peers, kind, this.seen, () => this.legacy)
+    this.handover = new CountHandover(node, peers, kind, this.seen)
     this.lateTakes = new LateTakes(node, peers, this.seen)
     const notices = new Notices(node, peers, kind.table, this.seen)
     this.notices = notices
@@ -161,11 +160,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   /**
-   * Forwards another process's operations to the owners of their keys, and counts an operation
-   * locally if its owner does not answer. The sender may see different owners than we do, so the
-   * keys' entries may not be in this process.
+   * Forwards our own operations after their keys have moved to other owners, and counts an
+   * operation locally if its owner does not answer.
    */
-  forward(takes: readonly Take[]): Promise<Result[]> {
+  private forward(takes: readonly Take[]): Promise<Result[]> {
     const count = (take: Take): Promise<Result> =>
       new Promise((resolve) => {
         this.route(take, (result) => resolve(result ?? this.countAlone(take)), this.forwarded)
@@ -206,7 +204,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
    */
   private async forwardFor(caller: Caller | undefined, takes: readonly Take[]): Promise<Result[]> {
     const { kind, node, peers } = this
-    if (caller === undefined || !peers.remembers(caller.from)) return await this.forward(takes)
+    if (caller === undefined) return await this.forward(takes)
     // Wait one turn of the event loop before checking whether the caller has timed out. If this
     // process was stalled, the caller's cancellation may be queued right behind its request.
     await nextTurn(node.clock)
@@ -237,7 +235,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   ): Promise<void> {
     const { kind, node, peers, lateTakes } = this
     const sentAt = node.clock.now()
-    if (kind.numberedTakes !== undefined && !isForwarded) {
+    if (kind.isNumbered && !isForwarded) {
       for (const take of takes) take.at = this.timings.logicalClock.next(sentAt)
     }
     if (member === node.self.name) {
@@ -247,56 +245,29 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const answerMs = node.canReach(member) ? kind.answerMs : ANSWER_MS
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
-    const remembers = peers.remembers(member)
-    // A new owner may allow a key that has used up its limit, unless we send it the last count that
-    // we saw. Older releases cannot receive such counts, so we send none while the owner's release
-    // is unknown. In that case, decide the operations on used-up keys locally, whatever the owner
-    // answers.
-    const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
     // If the owner's answer is late, we announce the waiting operations to the other processes, so
     // that they can include them in their local counts. Forwarded operations are left out, because
     // their original caller announces them.
     const announced = () => (isForwarded ? [] : takes.map((take) => kind.asWindowTake(take)))
     const waiting = lateTakes.begin(member, sentAt + timeoutMs / 2, announced)
-    let results: (Result | undefined)[] | undefined
-    if (peers.isLegacy(member)) results = await this.legacy.count(member, takes, timeoutMs)
-    else {
-      if (remembers) {
-        this.handover.overtaken(takes, view)
-        this.recovery.sendAhead(member, owner, takes)
-      }
-      const latest = peers.readsNumbers(member) ? kind.numberedTakes : undefined
-      const codec = (remembers ? latest : kind.earlierTakes) ?? kind.takes
-      const head = isForwarded ? FORWARDED : view
-      const data = encode(codec, takes, remembers ? addressed(owner, head) : head)
-      const { count } = peers.handlers
-      results = await peers.requestAndRead(member, count, data, timeoutMs, (answer) => {
-        const read = decode(kind.results, answer)
-        if (read?.length !== takes.length) return undefined
-        if (!remembers) return read
-        const accepted = this.accept(sentAt, owner, takes, read)
-        // If the owners have changed, the new owners may lack the counts in this answer, so mark
-        // our last seen counts for sending again. Do it before the `await` returns: the member's
-        // next message may be handled first, and an operation in it must continue from these
-        // counts.
-        if (view !== peers.view) this.recovery.repeat()
-        return accepted
-      })
-    }
+    this.handover.overtaken(takes, view)
+    this.recovery.sendAhead(member, owner, takes)
+    const head = addressed(node.state.instanceOf(member), isForwarded ? FORWARDED : view)
+    const data = encode(kind.takes, takes, head)
+    const { count } = peers.handlers
+    const results = await peers.requestAndRead(member, count, data, timeoutMs, (answer) => {
+      const read = decode(kind.results, answer)
+      if (read?.length !== takes.length) return undefined
+      const accepted = this.accept(sentAt, owner, takes, read)
+      // If the owners have changed, the new owners may lack the counts in this answer, so mark our
+      // last seen counts for sending again. Do it before the `await` returns: the member's next
+      // message may be handled first, and an operation in it must continue from these counts.
+      if (view !== peers.view) this.recovery.repeat()
+      return accepted
+    })
     if (results === undefined) this.timedOut(member, owner, takes)
-    else if (!remembers && peers.isEarlierRelease(member)) {
-      for (const { key } of takes) this.seen.forgetCount(key)
-    } else if (refused !== undefined) {
-      this.handover.remember([...refused], undefined)
-      results = results.map((result, index) => (refused.has(takes[index]) ? undefined : result))
-    }
     if (view !== peers.view) this.recovery.repeat()
     lateTakes.end(waiting, results !== undefined, () => deliver(results))
-  }
-
-  private usedUpAmong(takes: readonly Take[]): Set<Take> {
-    this.handover.remember(takes, undefined)
-    return new Set(takes.filter((take) => this.seen.refuses(this.kind.asWindowTake(take))))
   }
 
   /**

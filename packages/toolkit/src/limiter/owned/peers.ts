@@ -1,12 +1,11 @@
 import { createHash } from 'node:crypto'
 import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { BYTES } from '../../codec/values.ts'
-import type { Capability } from '../../node/members/capabilities.ts'
 import { ownerOf } from '../../node/members/rendezvous.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { Scope } from './kind.ts'
-import { NOBODY, Progress } from './progress.ts'
+import { Progress } from './progress.ts'
 import type { RoundTrips } from './round-trips.ts'
 
 const HANDLERS = ['count', 'fetch', 'store', 'restore', 'notice', 'late'] as const
@@ -14,8 +13,8 @@ type HandlerName = (typeof HANDLERS)[number]
 const NOTHING = new Uint8Array(0)
 
 /**
- * The other processes that own keys of one rate limit algorithm: which of them owns a key, which
- * features each supports, and how to send them requests.
+ * The other processes that own keys of one rate limit algorithm: which of them owns a key, and how
+ * to send them requests.
  */
 export class OwnerPeers {
   readonly progress: Progress
@@ -23,8 +22,6 @@ export class OwnerPeers {
   readonly handlers: Readonly<Record<HandlerName, string>>
   private readonly node: ClusterNode
   private readonly scope: Scope
-  private readonly batches: Capability
-  private readonly remembersCounts: Capability
   private digested: readonly string[] | undefined
   private digest = ''
 
@@ -32,8 +29,6 @@ export class OwnerPeers {
     const entries = HANDLERS.map((name) => [name, `hearsay:${scope.name}:${name}`])
     this.handlers = Object.fromEntries(entries) as Record<HandlerName, string>
     this.scope = scope
-    this.batches = `${scope.name}Batches`
-    this.remembersCounts = `${scope.name}Remembers`
     this.node = node
     this.roundTrips = roundTrips
     this.progress = new Progress(node, scope, this)
@@ -42,14 +37,9 @@ export class OwnerPeers {
   /**
    * The processes that own keys. Keys keep their owners even if the cluster has fewer processes
    * than `minimum`. Without owners, each process would count alone and allow the whole limit.
-   *
-   * Releases up to 0.5 hand over no counts below `minimum`. If a process runs such a release, the
-   * list is therefore empty until `minimum` is reached.
    */
   get owners(): readonly string[] {
-    const { view } = this.node
-    const all = view.candidates(this.scope.handler)
-    return view.hasMinimum || !all.some((name) => this.isEarlierRelease(name)) ? all : NOBODY
+    return this.node.view.candidates(this.scope.handler)
   }
 
   /** The number of processes among which a limit is divided when they count without the owner. */
@@ -79,45 +69,21 @@ export class OwnerPeers {
     return owner === this.node.self.name ? undefined : owner
   }
 
-  /** Whether the member's state has arrived, which shows what its release supports. */
-  isKnown(member: string): boolean {
-    return this.node.state.instanceOf(member) !== undefined
-  }
-
-  isLegacy(member: string): boolean {
-    return !this.node.capabilities.has(member, this.batches)
-  }
-
   announce(): void {
-    this.node.capabilities.announce(this.remembersCounts)
-    this.node.capabilities.announce('limiterNumbers')
-  }
-
-  remembers(member: string): boolean {
-    return this.node.capabilities.has(member, this.remembersCounts)
-  }
-
-  readsNumbers(member: string): boolean {
-    return this.node.capabilities.has(member, 'limiterNumbers')
+    const { capabilities } = this.node
+    capabilities.announce(`${this.scope.name}Asks`)
+    capabilities.announce(`${this.scope.name}Remembers`)
+    capabilities.announce('limiterNumbers')
   }
 
   /**
-   * Whether the member is known to run an earlier release, which does not remember the counts that
-   * it saw for other owners' keys. Unlike `!remembers`, this is false until the member's state has
-   * arrived.
-   */
-  isEarlierRelease(member: string): boolean {
-    return this.node.capabilities.lacks(member, this.remembersCounts)
-  }
-
-  /**
-   * The other processes that remember the last count they saw for other owners' keys. Older
-   * releases do not, and so are sent no notices about keys.
+   * The other processes that run this algorithm, as their handover progress shows. They remember
+   * the last count that they saw for each key, and so are sent notices about keys.
    */
   get remembering(): string[] {
-    const { view, self } = this.node
+    const { view, self, state } = this.node
     return view.active.flatMap(({ name }) =>
-      name !== self.name && this.remembers(name) ? name : [],
+      name !== self.name && state.get(name, this.scope.name) !== undefined ? name : [],
     )
   }
 

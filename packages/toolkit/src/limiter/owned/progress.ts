@@ -1,7 +1,5 @@
 import { anything } from '../../common/shapes.ts'
 import { Condition } from '../../common/timing.ts'
-import type { Capability } from '../../node/members/capabilities.ts'
-import { HANDLES } from '../../node/members/view.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Scope } from './kind.ts'
 
@@ -11,8 +9,7 @@ import type { Scope } from './kind.ts'
 // - `MOVING`: it has entries to send.
 // - A hash of the list of owners: it has finished the handover to those owners.
 //
-// Current releases ask for the progress with a request, so the hash is only kept up to date while
-// an older peer needs it. Releases with a legacy protocol announce nothing.
+// The hash is not kept up to date when the owners change again. Peers then ask with a request.
 const EMPTY = 'empty'
 const MOVING = 'moving'
 /**
@@ -20,7 +17,7 @@ const MOVING = 'moving'
  * finish before we answer no.
  */
 const WAIT_MS = 500
-export const NOBODY: readonly string[] = []
+const NOBODY: readonly string[] = []
 
 /**
  * The progress of this process's handover. `empty`: it has no entries. `done`: it has only its own.
@@ -41,11 +38,6 @@ export type Stage = 'empty' | 'done' | 'sending' | 'left over'
 export class Progress {
   private readonly node: ClusterNode
   private readonly scope: Scope
-  /**
-   * The capability of a process that can be asked by request whether it has finished its handover.
-   * A process without it only announces its progress in its member state.
-   */
-  private readonly asks: Capability
   private readonly handler: string
   /**
    * The current owners. `view` is their digest, which differs whenever keys have different owners.
@@ -72,7 +64,6 @@ export class Progress {
   constructor(node: ClusterNode, scope: Scope, peers: Progress['peers']) {
     this.node = node
     this.scope = scope
-    this.asks = `${scope.name}Asks`
     this.handler = `hearsay:${scope.name}:settled`
     this.peers = peers
     this.advanced = new Condition(node.clock)
@@ -91,8 +82,6 @@ export class Progress {
   get unsettled(): readonly string[] {
     this.followView()
     const { view, self } = this.node
-    // If there are no owners, each process counts every key itself, so no entries need to move.
-    if (this.owners === NOBODY) return NOBODY
     this.cached ??= view.active.flatMap(({ name }) =>
       name === self.name || this.isSettled(name) ? [] : name,
     )
@@ -103,28 +92,26 @@ export class Progress {
    * Records how far this process has got with its handover. Other processes normally ask for that
    * with a request, so the member state need not show every stage. But they believe a member state
    * that says "no entries" (`EMPTY`) or "entries to send" (`MOVING`), so those values must never be
-   * stale. Every stage is announced while a peer runs an older release that cannot ask.
+   * stale.
    */
   report(stage: Stage): void {
-    const { capabilities, state } = this.node
+    const { state } = this.node
     this.stage = stage
     this.stageView = this.peers.view
     this.advanced.notify()
-    capabilities.announce(this.asks)
     const announced = state.get(this.node.self.name, this.scope.name)
     if (stage === 'empty') state.set(this.scope.name, EMPTY)
     else if (stage === 'left over') state.set(this.scope.name, MOVING)
-    else if (announced === EMPTY || announced === MOVING || this.hasOlderPeers) {
+    else if (announced === EMPTY || announced === MOVING) {
       state.set(this.scope.name, stage === 'done' ? this.stageView : MOVING)
     }
   }
 
   /** Asks the owners that may still have our entries whether they have finished their handover. */
   inquire(): void {
-    const { capabilities } = this.node
     for (const member of this.unsettled) {
       if (this.asked.has(member) || this.settled.has(member)) continue
-      if (capabilities.has(member, this.asks) && this.areBothOwners(member)) void this.ask(member)
+      if (this.areBothOwners(member)) void this.ask(member)
     }
   }
 
@@ -141,18 +128,9 @@ export class Progress {
   }
 
   private isSettled(member: string): boolean {
-    const { capabilities, state } = this.node
-    const { name, handler } = this.scope
-    const progress = state.get(member, name)
-    // A member that announces no progress normally has no entries for our keys. The exception is a
-    // member that serves NestJS's throttler, as its request handler shows. Its silence means that
-    // it runs an older release, which may hold our entries at any time.
-    if (progress === undefined)
-      return !handler || state.get(member, HANDLES + handler) === undefined
-    if (progress === EMPTY || progress === MOVING) return progress === EMPTY
-    return capabilities.has(member, this.asks)
-      ? this.settled.has(member)
-      : progress === this.peers.view
+    // A member that announces no progress does not run this algorithm, and so has no entries.
+    const progress = this.node.state.get(member, this.scope.name) ?? EMPTY
+    return progress === EMPTY || (progress !== MOVING && this.settled.has(member))
   }
 
   private isSettledFor(member: string): boolean {
@@ -184,13 +162,5 @@ export class Progress {
     this.settled.delete(member)
     this.cached = undefined
     if (this.asked.has(member)) this.resets++
-  }
-
-  private get hasOlderPeers(): boolean {
-    const { capabilities, view } = this.node
-    const batches = `${this.scope.name}Batches` as const
-    return view.joined.some(
-      ({ name }) => capabilities.has(name, batches) && !capabilities.has(name, this.asks),
-    )
   }
 }

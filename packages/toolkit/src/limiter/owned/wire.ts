@@ -12,8 +12,8 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 //   hearsay:KIND:late      "ORDER OWNER", operations      one-way
 //
 // KIND names the algorithm. The quoted parts are text headers. VIEW is a hash of the list of key
-// owners. INSTANCE is the receiver's instance id, which is left out for releases up to 0.5. ORDER
-// is a Lamport time, and OWNER names the owner whose answer is late.
+// owners. INSTANCE is the receiver's instance id, if the sender knows it. ORDER is a Lamport
+// time, and OWNER names the owner whose answer is late.
 
 /**
  * Marks a forwarded count request. A normal request carries a hash of the list of key owners
@@ -23,12 +23,9 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
  */
 export const FORWARDED = ''
 
-/**
- * Builds the header of a request that only the given process instance may count. Releases up to 0.5
- * cannot read it.
- */
-export function addressed(instance: string, view: string): string {
-  return `${view} ${instance}`
+/** Builds the header of a request that only the given process instance may count, if one is given. */
+export function addressed(instance: string | undefined, view: string): string {
+  return instance === undefined ? view : `${view} ${instance}`
 }
 
 /**

@@ -36,7 +36,7 @@ export class GuessedWindows {
 
   add(key: string): void {
     const owner = this.peers.otherOwner(key)
-    if (owner === undefined || !this.peers.remembers(owner)) return
+    if (owner === undefined) return
     const keys = this.waiting.get(owner)
     if (keys === undefined) void this.correct(owner, [key])
     else if (keys.length < MAX_WAITING) keys.push(key)

@@ -195,20 +195,6 @@ export class LastSeen {
   }
 
   /**
-   * Forgets the count of a key whose owner runs an earlier release. Such an owner does not announce
-   * when a key is set or deleted, so the count could become outdated unnoticed.
-   */
-  forgetCount(key: string): void {
-    const now = this.clock.now()
-    const seen = this.find(now, key)
-    this.pending.delete(key)
-    if (seen === undefined) return
-    seen.count = 0
-    seen.late = 0
-    this.classify(now, key, seen, false)
-  }
-
-  /**
    * Records that a key's owner did not answer an operation. Call this before counting the operation
    * locally.
    * @param owner the owner's instance id, or undefined if the operation may never reach the owner

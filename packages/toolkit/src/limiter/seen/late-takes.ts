@@ -2,7 +2,7 @@ import type { ClusterNode } from '../../node/node.ts'
 import { overwrites, type Take } from '../counts.ts'
 import type { OwnerPeers } from '../owned/peers.ts'
 import { decodeCount, encode } from '../owned/wire.ts'
-import { takes as codec, numberedTakes } from '../wire.ts'
+import { takes as codec } from '../wire.ts'
 import type { HeldShare, LastSeen } from './last-seen.ts'
 
 /** A timer that fires more than this late shows that this process's event loop was blocked. */
@@ -169,12 +169,7 @@ export class LateTakes {
     waiting.held = this.seen.hold(waiting.takes(), peers.processes)
     const { takes } = waiting.held
     if (takes.length === 0) return
-    const [plain, numbered] = [codec, numberedTakes].map((each) =>
-      encode(each, takes, `${order} ${owner}`),
-    )
-    for (const member of others) {
-      peers.send([member], peers.handlers.late, peers.readsNumbers(member) ? numbered : plain)
-    }
+    peers.send(others, peers.handlers.late, encode(codec, takes, `${order} ${owner}`))
   }
 
   private count({ owner, takes }: Announcement): void {

@@ -203,14 +203,13 @@ export class CountRecovery {
     for (const key of keys) {
       const member = peers.otherOwner(key)
       if (member === undefined) this.restoreHere(key)
-      else if (peers.remembers(member)) {
+      else {
         const lacking = seen.talliesFor(key, isLeaving ? undefined : peers.instanceOf(member))
         if (!lacking.some(({ isUsedUp }) => isUsedUp || !isLeaving)) continue
         const all = byOwner.get(member) ?? []
         byOwner.set(member, all)
         all.push(...lacking)
-      } else if (peers.isEarlierRelease(member)) seen.forgetCount(key)
-      else this.repeat()
+      }
     }
     return byOwner
   }

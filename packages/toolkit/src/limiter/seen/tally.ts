@@ -14,10 +14,7 @@ export interface KeyState {
   readonly isBlocked: boolean
   /** True if the key has used up its limit. False if it has not, or if the limit is unknown. */
   readonly isUsedUp: boolean
-  /**
-   * The logical time of the key's last `set` or `delete`, or 0. NestJS's throttler and release 0.6
-   * omit it.
-   */
+  /** The logical time of the key's last `set` or `delete`, or 0. NestJS's throttler omits it. */
   readonly setAt?: number | undefined
 }
 
@@ -45,11 +42,10 @@ export const UNUSED: KeyState = { count: 0, resetAfterMs: 0, isBlocked: false, i
 const [BLOCKED, USED_UP, NUMBERED, NEVER_RESET, RESET] = [1, 2, 4, 8, 16]
 
 /**
- * The codec for the key states that processes report to each other.
+ * The codec for the key states that processes report to each other. The third number is unused.
  *
- * Release 0.6 has no logical clock. It sends its wall time and the report's age instead of `stamp`.
- * If its clock is ahead, an old report could look newer than a later `set` or `delete`. To prevent
- * that, `read` caps the received time at our logical time.
+ * A report without `setAt` does not advance our logical clock. If its sender's clock is ahead, it
+ * could look newer than a later `set` or `delete`, so `read` caps its time at our logical time.
  */
 export const tallyCodec = (clock: Pick<Clock, 'now'>, logical: LogicalClock): Codec<Tally> => ({
   write(writer, { key, count, resetAfterMs, stamp, isBlocked, isUsedUp, setAt, isReset }) {
@@ -59,14 +55,14 @@ export const tallyCodec = (clock: Pick<Clock, 'now'>, logical: LogicalClock): Co
   },
   read(reader) {
     const key = reader.text(reader.left)
-    const [count, resetAfterMs, ageMs, time] = Array.from({ length: 4 }, () => reader.double())
+    const [count, resetAfterMs, , time] = Array.from({ length: 4 }, () => reader.double())
     const flags = reader.byte()
-    if (!Number.isFinite(count + resetAfterMs + ageMs + time)) return undefined
+    if (!Number.isFinite(count + resetAfterMs + time)) return undefined
     const has = (flag: number): boolean => (flags & flag) > 0
     let setAt: number | undefined
     if (has(NUMBERED | NEVER_RESET)) setAt = has(NUMBERED) ? time : 0
     if (setAt !== undefined) logical.hear(clock.now(), time)
-    const stamp = Math.max(0, Math.min(time, logical.next(clock.now())) - ageMs)
+    const stamp = Math.max(0, Math.min(time, logical.next(clock.now())))
     const [isBlocked, isUsedUp, isReset] = [BLOCKED, USED_UP, RESET].map(has)
     return { key, count, resetAfterMs, stamp, isBlocked, isUsedUp, setAt, isReset }
   },
