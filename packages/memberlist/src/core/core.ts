@@ -13,6 +13,7 @@ import { type Finished, TransmitLimitedQueue } from './gossip/queue.ts'
 import { Rounds } from './gossip/rounds.ts'
 import type { Address, Source } from './packets/source.ts'
 import { AckHandlers } from './probe/ack-handlers.ts'
+import { Crashes } from './probe/crashes.ts'
 import type { WatchStreams } from './probe/watch-streams.ts'
 import type { Random } from './random.ts'
 import { ourRules, type Rules } from './rules.ts'
@@ -109,6 +110,7 @@ export class Core {
   readonly suspicionTimers = new Map<number, number>()
   /** The slots of the members that we are pinging before we believe a dead message about them. */
   readonly checkedVerdicts = new Set<number>()
+  readonly crashes: Crashes
   readonly recentReturns = new RecentReturns(this)
   readonly sync = new Sync(this)
   readonly ownGossip = new OwnGossip()
@@ -151,6 +153,7 @@ export class Core {
       settings.crashWatch !== false && !settings.disableTcpPings && settings.probeIntervalMs > 0
     this.watchStreams = isWatching && this.rules.beyondGo ? options.watchStreams : undefined
     this.members = new Members(options.registry, options.random)
+    this.crashes = new Crashes(this.members)
     this.membership = new TransmitLimitedQueue(settings.maxMembers, Number.MAX_SAFE_INTEGER)
     this.userMessages = new TransmitLimitedQueue(
       settings.maxQueuedBroadcasts,

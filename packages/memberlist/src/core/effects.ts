@@ -146,6 +146,8 @@ export type CoreEvent =
   | { readonly type: 'name'; readonly holder: NodeRecord | undefined }
   | { readonly type: 'health'; readonly score: number }
   | { readonly type: 'pause'; readonly pausedMs: number }
+  /** We have seen the member's end (see `CrashCheck`). A `fail` need not follow at once. */
+  | { readonly type: 'crash'; readonly record: NodeRecord }
   | { readonly type: 'udp-blocked'; readonly record: NodeRecord }
   | {
       readonly type: 'ping-complete'

@@ -72,6 +72,8 @@ export class MemberlistNode implements Effects, Parts {
   readonly exchanges: Exchanges
   /** Called when the engine wants to retry the join addresses. The `Joiner` sets this callback. */
   rejoin: (request: RejoinRequest) => void = () => undefined
+  /** Called with the name of a member whose end we have seen. `internal.onCrash` sets this. */
+  crashed: (name: string) => void = () => undefined
   /** The address of another running process that has this member's name. */
   nameTakenBy: Endpoint | undefined
   /** Joins that wait until the engine knows whether another process has our name. */
@@ -177,6 +179,9 @@ export class MemberlistNode implements Effects, Parts {
       case 'ping-complete':
         this.ownAddress.reachedFrom(event.record.host)
         this.pingComplete(event.record, event.roundTripMs, event.payload)
+        return
+      case 'crash':
+        realTimers.queueMicrotask(() => this.crashed(event.record.name.text))
         return
       case 'udp-blocked':
         this.udpBlocked(

@@ -14,9 +14,9 @@ import { copyBytes } from './span.ts'
  *                f5 68 6c        marks the record
  *
  * Flag 1 means that the application's thread is unresponsive. Flag 2 means that the member keeps
- * the replicated map of `@hearsay/kv`. Since 0.5, flag 4 means that it tolerates false failure
- * reports, and the upper four bits identify its kind of lease store. The store tag is a hash that
- * identifies the lease store itself. The record is read from its end, so new fields go in front.
+ * the replicated map of `@hearsay/kv`. Flag 4 is set if the member has links. The upper four bits
+ * identify its kind of lease store, and the store tag is a hash that identifies the store itself.
+ * The record is read from its end, so new fields go in front.
  *
  * Go programs forward the metadata unchanged. Serf reads metadata that begins with ff as tags, and
  * ignores any bytes after them. The prefix ff 80 is an empty list of tags.
@@ -55,6 +55,7 @@ export interface SpokenLinks {
 
 const IS_STUCK = 1
 const KEEPS_MAP = 2
+/** Only 0.14 reads this flag. It stops detecting crashes early if a member with links lacks it. */
 const DOUBTS_VERDICTS = 4
 const HAS_STORE_TAG = 8
 const STORE_USE_SHIFT = 4
@@ -101,16 +102,6 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
     links: port === 0 ? undefined : Object.freeze(links),
   })
   return { meta: bytes.subarray(0, end - length), speaks }
-}
-
-/**
- * Whether the metadata may belong to a member with a toolkit older than 0.5. When such a member
- * collects votes for a lease, it assumes that a voter reported as failed has exited, and does not
- * wait for that vote. While such a member exists, a false failure report is unsafe.
- */
-export function takesFailureAsProof(meta: Uint8Array): boolean {
-  const hasLinks = splitMeta(meta).speaks?.links !== undefined
-  return hasLinks && (meta[meta.length - SPEAKS_BYTES] & DOUBTS_VERDICTS) === 0
 }
 
 /**

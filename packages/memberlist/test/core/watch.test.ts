@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { WatchReport, WatchStream } from '../../src/core/probe/watch-streams.ts'
 import { goRules } from '../../src/core/rules.ts'
-import { joinMeta } from '../../src/wire/speaks.ts'
 import { World } from './world.ts'
 import type { NodeOptions, WorldNode } from './world-node.ts'
 
@@ -70,19 +69,20 @@ class Ring {
 const failures = (nodes: readonly WorldNode[]) =>
   nodes.flatMap(({ events }) => events.filter(({ event }) => event.type === 'fail'))
 
+/** The names of the members whose end this member has seen. */
+const endsSeenBy = ({ events }: WorldNode) =>
+  events.flatMap(({ event }) => (event.type === 'crash' ? event.record.name.text : [])).sort()
+
 describe('the crash watch, which keeps TCP connections open to notice crashes,', () => {
-  it('connects each member to four peers chosen by hash and to the peer whose name sorts next, even after members join and leave', () => {
+  it('connects each member to five peers, even after members join and leave', () => {
     const ring = new Ring()
     const [a, b] = ring.start('abcdefghijk')
     ring.kill(b)
     ring.node('l').join(a.address)
     ring.world.run(3_000)
-    const names = [...'acdefghijkl']
-    for (const [index, name] of names.entries()) {
-      // Releases before 0.8 count on this watch: they watch only the next two by name.
-      expect(ring.watches).toContain(`${names.at(index - 1)}>${name}`)
-      expect(ring.watches.filter((each) => each[0] === name).length).toBeOneOf([4, 5])
-      expect(ring.watches.filter((each) => each[2] === name).length).toBeOneOf([4, 5])
+    for (const name of 'acdefghijkl') {
+      expect(ring.watches.filter((each) => each[0] === name)).toHaveLength(5)
+      expect(ring.watches.filter((each) => each[2] === name)).toHaveLength(5)
     }
   })
 
@@ -162,33 +162,106 @@ describe('crash detection', () => {
     expect(failures([a]).map(({ event }) => event.provisionalMs)).toEqual([0])
   })
 
-  it('relies on probes when two of three members crash, because the survivor cannot rule out that it is cut off itself', () => {
+  it.each(['abc', 'abcde', 'abcdef'])(
+    'informs the only survivor within 0.2 s (one letter per member: %s)',
+    (names) => {
+      const ring = new Ring()
+      const [survivor, ...victims] = ring.start(names)
+      for (const victim of victims) ring.kill(victim)
+      ring.world.run(200)
+      expect(survivor.present()).toHaveLength(1)
+    },
+  )
+
+  it('informs the only survivor of both crashes if the second victim hung during the first', () => {
     const ring = new Ring()
     const [a, b, c] = ring.start('abc')
-    for (const each of [b, c]) ring.kill(each)
-    ring.world.run(4_000)
+    c.pause(5_000)
+    ring.kill(b)
+    ring.world.run(1_500)
     expect(failures([a])).toEqual([])
-    ring.world.runUntil(() => a.present().length === 1, 20_000)
+    ring.kill(c)
+    ring.world.run(200)
+    expect(a.present()).toHaveLength(1)
   })
 
-  it('does not use the crash watch while any listed member, even a failed one, runs a toolkit version older than 0.5', () => {
+  it('informs two survivors of six within 0.3 s, although most of their helpers have crashed', () => {
     const ring = new Ring()
-    const [a, b, c, d, old] = ring.start('abcde')
-    const meta = joinMeta(new Uint8Array(), {
-      map: true,
-      links: { port: 1, lowest: 1, highest: 1 },
-    })
-    meta[meta.length - 8] &= ~4
-    old.engine.updateMeta(ring.world.now, meta)
-    ring.world.run(2_000)
+    const [a, b, ...victims] = ring.start('abcdef', () => ({ settings: { indirectChecks: 1 } }))
+    for (const victim of victims) ring.kill(victim)
+    ring.world.run(300)
+    expect([a, b].map((each) => each.present().length)).toEqual([2, 2])
+  })
+
+  it('relies on probes if one other member crashes while the last one falls silent', () => {
+    const ring = new Ring()
+    const [a, b, c] = ring.start('abc')
     ring.kill(b)
-    ring.world.run(4_000)
-    expect(failures([a, c, d, old])).toEqual([])
-    old.crash()
-    ring.world.runUntil(() => [a, d].every((each) => each.present().length === 3), 30_000)
+    c.crash()
+    ring.world.run(3_000)
+    expect(failures([a])).toEqual([])
+  })
+
+  it('does not count a member as crashed once it has answered again', () => {
+    const ring = new Ring()
+    const [a, b, c] = ring.start('abc')
+    c.pause(900)
+    ring.world.partition([a], [b])
+    ring.closePort(b)
+    ring.world.run(800)
+    expect(endsSeenBy(a)).toEqual(['b'])
+    ring.answers.delete('b')
+    ring.world.heal()
+    ring.world.run(3_000)
     ring.kill(c)
     ring.world.run(1_000)
-    expect(a.state('c')).not.toBe('dead')
+    expect(failures([a]).map(({ event }) => event.member.record.name.text)).toEqual(['c'])
+  })
+})
+
+describe("the report that a member's end was seen", () => {
+  it('comes once, at each member that watched it', () => {
+    const ring = new Ring()
+    const [victim, ...others] = ring.start('abcdef')
+    ring.kill(victim)
+    ring.world.run(30_000)
+    expect(others.map(endsSeenBy)).toEqual(others.map(() => ['a']))
+  })
+
+  it('needs no helper, and leaves out a member that has only fallen silent', () => {
+    const ring = new Ring()
+    const [a, b, c] = ring.start('abc')
+    ring.kill(b)
+    c.crash()
+    ring.world.run(60_000)
+    expect(endsSeenBy(a)).toEqual(['b'])
+  })
+
+  it("comes even if another member's verdict arrives before the connection closes", () => {
+    const ring = new Ring()
+    const [a, b, c] = ring.start('abc')
+    a.pause(400)
+    ring.kill(b)
+    ring.world.run(3_000)
+    expect([a, c].map(endsSeenBy)).toEqual([['b'], ['b']])
+  })
+
+  it.each<[string, (ring: Ring, node: WorldNode) => void]>([
+    ['whose port is closed while it still answers pings', (ring, node) => ring.closePort(node)],
+    [
+      'that stays silent without refusing connections',
+      (ring, node) => {
+        node.crash()
+        ring.answers.set(node.name, 'failed')
+        ring.endStreamsTo(node)
+      },
+    ],
+  ])('does not come for a member %s', (_name, trouble) => {
+    const ring = new Ring()
+    const [a, b] = ring.start('ab')
+    trouble(ring, b)
+    ring.world.run(30_000)
+    expect(endsSeenBy(a)).toEqual([])
   })
 })
 

@@ -354,8 +354,9 @@ export class WorldNode implements Effects, Host {
         return `health ${event.score}`
       case 'pause':
         return `pause ${event.pausedMs}`
+      case 'crash':
       case 'udp-blocked':
-        return `udp-blocked ${event.record.name.text}`
+        return `${event.type} ${event.record.name.text}`
       case 'ping-complete':
         return `ping-complete ${event.record.name.text} ${event.roundTripMs} ${Buffer.from(event.payload).toString()}`
       case 'ping-done':

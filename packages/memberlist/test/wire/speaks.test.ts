@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { joinMeta, splitMeta, takesFailureAsProof } from '../../src/wire/speaks.ts'
+import { joinMeta, splitMeta } from '../../src/wire/speaks.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'hex')
@@ -18,14 +18,6 @@ describe('the list of supported protocols that a member appends to its metadata'
     const links = { port: 8946, lowest: 1, highest: 2, storeUse: 3, storeTag: 0xabcd }
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 11))).toBe('61abcd3c1222f206f5686c')
     expect(hex(joinMeta(bytes('61'), { map: false, links }, 10))).toBe('61341222f204f5686c')
-  })
-
-  it('shows whether a member runs a toolkit version before 0.5', () => {
-    const links = { port: 8946, lowest: 1, highest: 2, isStuck: false }
-    expect(takesFailureAsProof(bytes('61021222f2' + '04f5686c'))).toBe(true)
-    expect(takesFailureAsProof(joinMeta(bytes('61'), { map: true, links }))).toBe(false)
-    expect(takesFailureAsProof(joinMeta(bytes('61'), { map: true }))).toBe(false)
-    expect(takesFailureAsProof(bytes(''))).toBe(false)
   })
 
   it("starts with Serf's empty tag list if the application set no metadata", () => {

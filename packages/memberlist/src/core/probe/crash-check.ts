@@ -1,12 +1,17 @@
 import type { Core } from '../core.ts'
 import type { Task } from '../effects.ts'
+import { OURSELVES } from '../packets/source.ts'
 import type { NodeRecord } from '../table/registry.ts'
-import { ALIVE } from '../table/state.ts'
-import { AwaitedAck, askToPing, sendPing } from './ping.ts'
+import { LEFT } from '../table/state.ts'
+import { declareDead } from '../verdicts/dead.ts'
+import { AwaitedAck, askToPing, pickHelpers, sendPing } from './ping.ts'
 import type { WatchReport, WatchStream, WatchStreams } from './watch-streams.ts'
 
 const ROUNDS = 3
 const ROUND_MS = 50
+
+/** `witnessed` is like `ended`, but a helper has also shown that we are not cut off. */
+type Outcome = 'none' | 'ended' | 'witnessed'
 
 /**
  * Finds out whether a member has crashed, after our idle connection to it (see `Watch`) has closed.
@@ -14,20 +19,21 @@ const ROUND_MS = 50
  * (the helpers) to ping it. It also pings the helpers themselves.
  *
  * - If the member answers in any way, it is alive.
- * - If a connection is refused and a helper acks its own ping, the member has crashed.
- * - Otherwise the check ends without a result, and the normal probes decide. It ends once a probe
- *   timeout and two round trips have passed after the rounds.
+ * - If a connection is refused and the member stays silent, we have seen its end. `concludeCrash`
+ *   decides what follows from that.
+ * - Otherwise the check ends without a result, and the normal probes decide.
  *
- * The helper's ack shows that we are not the member that is cut off. A cluster of two has no
- * helper, so there the refused connection is enough.
+ * The check waits for a helper's ack until a probe timeout and two round trips have passed after
+ * the rounds, unless no member is left that could answer.
  */
 export class CrashCheck implements Task {
   isOver = false
   private readonly core: Core
   private readonly streams: WatchStreams
   private readonly record: NodeRecord
-  private readonly ended: (hasCrashed: boolean) => void
-  private readonly helpers: NodeRecord[]
+  /** Read before the check, so that it accuses no process that takes over the name meanwhile. */
+  private readonly incarnation: number
+  private readonly ended: (outcome: Outcome) => void
   private readonly dials: WatchStream[] = []
   private readonly answer: AwaitedAck
   private readonly helpersAnswer: AwaitedAck
@@ -36,7 +42,7 @@ export class CrashCheck implements Task {
   private readonly givesUpAt: number
   private rounds = 0
   private isRefused = false
-  private isWitnessed: boolean
+  private isWitnessed = false
   /** An ack may still be in flight until this time. */
   private waitsUntil = 0
 
@@ -45,22 +51,17 @@ export class CrashCheck implements Task {
     streams: WatchStreams,
     slot: number,
     roundTripMs: number,
-    ended: (hasCrashed: boolean) => void,
+    ended: (outcome: Outcome) => void,
   ) {
-    const { members, settings, self, now } = core
+    const { members, settings, now } = core
     this.core = core
     this.streams = streams
     this.record = members.record(slot)
+    this.incarnation = members.incarnation(slot)
     this.ended = ended
     this.allowanceMs = 2 * roundTripMs
     this.givesUpAt = now + ROUNDS * ROUND_MS + this.allowanceMs + settings.probeTimeoutMs
-    const drawn: number[] = []
-    members.pick('indirect-target', Math.max(1, settings.indirectChecks), drawn, (each) => {
-      return each !== self && each !== slot && members.state(each) === ALIVE
-    })
-    this.helpers = drawn.map((each) => members.record(each))
-    this.isWitnessed = members.present === 2
-    this.answer = new AwaitedAck(core, () => this.finish(false))
+    this.answer = new AwaitedAck(core, () => this.finish('none'))
     this.helpersAnswer = new AwaitedAck(core, () => {
       this.isWitnessed = true
       // This helper (a member that we asked to ping the target) has only now answered us. It may
@@ -73,8 +74,7 @@ export class CrashCheck implements Task {
   timedOut(): void {
     const { now, effects } = this.core
     if (this.rounds++ < ROUNDS) this.runRound()
-    else if (this.isRefused && this.isWitnessed && now >= this.waitsUntil) this.finish(true)
-    else if (now >= this.givesUpAt) this.finish(false)
+    else this.conclude()
     if (this.isOver) return
     const leftMs = this.rounds >= ROUNDS && this.waitsUntil > now ? this.waitsUntil - now : ROUND_MS
     effects.setTimer({ kind: 'crash-check', task: this }, Math.ceil(leftMs))
@@ -88,6 +88,17 @@ export class CrashCheck implements Task {
     for (const dial of this.dials) this.streams.close(dial)
   }
 
+  private conclude(): void {
+    const { core } = this
+    const { now, crashes } = core
+    const isLate = now >= this.givesUpAt
+    const seemsCrashed = (slot: number): boolean => crashes.evidenceOf(slot) !== undefined
+    if (this.isRefused && now >= this.waitsUntil) {
+      if (this.isWitnessed) this.finish('witnessed')
+      else if (isLate || livePeers(core).every(seemsCrashed)) this.finish('ended')
+    } else if (isLate) this.finish('none')
+  }
+
   private runRound(): void {
     const { core, record, answer, helpersAnswer } = this
     // Connect before sending the pings. After a container stops, its address refuses connections
@@ -96,7 +107,11 @@ export class CrashCheck implements Task {
     this.dials.push(dial)
     this.streams.open(dial)
     sendPing(core, record, answer.sequence)
-    for (const helper of this.helpers) {
+    // Each round draws new helpers, because we may have seen the earlier ones crash too.
+    const helpers: number[] = []
+    pickHelpers(core, record, Math.max(1, core.settings.indirectChecks), helpers)
+    for (const slot of helpers) {
+      const helper = core.members.record(slot)
       askToPing(core, helper, record, answer.sequence, false)
       if (!this.isWitnessed) sendPing(core, helper, helpersAnswer.sequence)
     }
@@ -108,12 +123,41 @@ export class CrashCheck implements Task {
   }
 
   private readonly dialled = (report: WatchReport): void => {
-    if (report === 'refused') this.isRefused = true
-    else if (report === 'held' || report === 'declined') this.finish(false)
+    if (report === 'refused') {
+      this.isRefused = true
+      this.core.crashes.record(this.record.name, this.incarnation, 'refuses')
+    } else if (report === 'held' || report === 'declined') this.finish('none')
   }
 
-  private finish(hasCrashed: boolean): void {
+  private finish(outcome: Outcome): void {
     this.end()
-    this.ended(hasCrashed)
+    this.ended(outcome)
   }
+}
+
+/**
+ * Reports that we have seen a member's end, and declares it dead if we know that we are not the
+ * member that is cut off. Either a helper has answered us, or we have seen the end of every other
+ * member. A cut cannot explain the latter, because it closes no idle connection.
+ */
+export function concludeCrash(core: Core, record: NodeRecord, isWitnessed: boolean): void {
+  const { members, crashes, effects } = core
+  const slot = members.slotOf(record.name)
+  if (slot < 0 || members.state(slot) === LEFT || crashes.evidenceOf(slot) === undefined) return
+  const declare = (dead: number): void => {
+    declareDead(core, dead, members.incarnation(dead), core.selfSpan, OURSELVES)
+  }
+  crashes.record(record.name, members.incarnation(slot), 'ended')
+  effects.emit({ type: 'crash', record })
+  if (isWitnessed && !members.isGone(slot)) declare(slot)
+  const peers = livePeers(core)
+  if (peers.every((peer) => crashes.evidenceOf(peer) === 'ended')) peers.forEach(declare)
+}
+
+function livePeers(core: Core): number[] {
+  const slots: number[] = []
+  core.members.forEach((slot) => {
+    if (core.isLivePeer(slot)) slots.push(slot)
+  })
+  return slots
 }

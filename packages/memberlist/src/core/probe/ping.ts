@@ -5,6 +5,7 @@ import type { Writer } from '../../wire/writer.ts'
 import type { Core } from '../core.ts'
 import { beginPacket, send } from '../packets/sender.ts'
 import type { NodeRecord } from '../table/registry.ts'
+import { ALIVE } from '../table/state.ts'
 import { AckHandler } from './ack-handlers.ts'
 
 /** Writes a ping for the member named `node`, with our own address as the address to reply to. */
@@ -16,6 +17,15 @@ export function encodePing(core: Core, writer: Writer, sequence: number, node: U
 export function sendPing(core: Core, to: NodeRecord, sequence: number, withGossip = true): boolean {
   encodePing(core, beginPacket(core), sequence, to.name.bytes)
   return send(core, to, withGossip)
+}
+
+/** Draws the members that we ask to ping `target`. It skips those that seem to have crashed. */
+export function pickHelpers(core: Core, target: NodeRecord, count: number, into: number[]): void {
+  const { members, crashes, self } = core
+  members.pick('indirect-target', count, into, (slot) => {
+    if (slot === self || members.holds(slot, target.name)) return false
+    return members.state(slot) === ALIVE && crashes.evidenceOf(slot) === undefined
+  })
 }
 
 /** Asks `helper` to ping `target` for us. With `nack`, the helper also reports a missing ack. */

@@ -7,7 +7,7 @@ import type { NodeRecord } from '../table/registry.ts'
 import { ALIVE } from '../table/state.ts'
 import { accuse, suspectMember } from '../verdicts/suspect.ts'
 import { AckHandler } from './ack-handlers.ts'
-import { askToPing, encodePing, sendPing } from './ping.ts'
+import { askToPing, encodePing, pickHelpers, sendPing } from './ping.ts'
 
 /** The lowest protocol versions that support TCP pings and nacks, respectively. */
 const STREAM_PING_VERSION = 3
@@ -67,6 +67,7 @@ class Probe extends AckHandler {
   acked({ payload }: AckView): void {
     const { core, record, slot } = this
     this.byStreamAlone.delete(record)
+    core.crashes.discard(record.name)
     if (!this.isIndirect) {
       const roundTripMs = core.now - this.sentAt
       if (core.members.holds(slot, record.name)) core.members.setRoundTrip(slot, roundTripMs)
@@ -121,12 +122,10 @@ class Probe extends AckHandler {
    * Asks other members to ping the target, and pings it over TCP, after the direct ping has failed.
    */
   private askOthers(): void {
-    const { core, record, slot: target } = this
-    const { members, settings, hooks, self } = core
+    const { core, record } = this
+    const { members, settings, hooks } = core
     this.isIndirect = true
-    members.pick('indirect-target', settings.indirectChecks, helpers, (slot) => {
-      return slot !== self && slot !== target && members.state(slot) === ALIVE
-    })
+    pickHelpers(core, record, settings.indirectChecks, helpers)
     for (const slot of helpers) this.ask(members.record(slot))
     const timeoutMs = Math.max(0, this.deadline - core.now)
     const byStream =

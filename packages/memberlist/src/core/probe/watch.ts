@@ -1,12 +1,9 @@
-import { takesFailureAsProof } from '../../wire/speaks.ts'
 import type { Core } from '../core.ts'
 import type { Task } from '../effects.ts'
-import { OURSELVES } from '../packets/source.ts'
 import type { NodeRecord } from '../table/registry.ts'
 import { LEFT } from '../table/state.ts'
 import { sameAddress } from '../verdicts/apply-alive.ts'
-import { declareDead } from '../verdicts/dead.ts'
-import { CrashCheck } from './crash-check.ts'
+import { CrashCheck, concludeCrash } from './crash-check.ts'
 import { AwaitedAck, sendPing } from './ping.ts'
 import type { WatchReport, WatchStream, WatchStreams } from './watch-streams.ts'
 
@@ -77,6 +74,7 @@ export class Watch implements Task, WatchStream {
   }
 
   private dial(): void {
+    this.core.crashes.discard(this.record.name)
     this.roundTripMs = this.core.now - this.startedAt
     if (this.isAllowed) this.streams.open(this)
     else this.finish(false)
@@ -84,23 +82,21 @@ export class Watch implements Task, WatchStream {
 
   private startCheck(): void {
     const { core, record, streams } = this
-    const { members } = core
+    const { members, crashes } = core
     const slot = members.slotOf(record.name)
-    if (slot < 0 || members.isGone(slot) || !sameAddress(members.record(slot), record)) {
+    // Another watcher's verdict may have come first. A dead message does not say how its sender
+    // knows, so we still collect our own evidence.
+    if (slot < 0 || members.state(slot) === LEFT || !sameAddress(members.record(slot), record)) {
       this.finish(false)
       return
     }
-    // Read the incarnation before the check. A process that takes over the name during the check
-    // has a higher incarnation, so it is not declared dead.
-    const incarnation = members.incarnation(slot)
     // The crash check needs the round-trip time to the member. We measured it when this watch
     // began, but the member may have been slow then because it was still starting up. So use the
     // time of the last probe if that is shorter.
     const roundTripMs = Math.min(this.roundTripMs, members.roundTripMs(slot) || this.roundTripMs)
-    this.check = new CrashCheck(core, streams, slot, roundTripMs, (hasCrashed) => {
-      if (hasCrashed && members.holds(slot, record.name) && this.isAllowed && !hasOldVoter(core)) {
-        declareDead(core, slot, incarnation, core.selfSpan, OURSELVES)
-      }
+    this.check = new CrashCheck(core, streams, slot, roundTripMs, (outcome) => {
+      if (outcome === 'none' || !this.isAllowed) crashes.discard(record.name)
+      else concludeCrash(core, record, outcome === 'witnessed')
       this.finish(false)
     })
   }
@@ -109,19 +105,4 @@ export class Watch implements Task, WatchStream {
     this.end()
     this.ended(isDeclined)
   }
-}
-
-/**
- * Whether any member may be running a toolkit release before 0.5. When those releases collect votes
- * for a lease, they take a failure report as proof that the process has exited. A false report is
- * then unsafe.
- *
- * We check failed members too, since they may still be running behind a partition.
- */
-function hasOldVoter({ members }: Core): boolean {
-  let found = false
-  members.forEach((slot, record) => {
-    found ||= members.state(slot) !== LEFT && takesFailureAsProof(record.metaBytes)
-  })
-  return found
 }

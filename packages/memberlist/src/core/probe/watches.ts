@@ -6,7 +6,7 @@ import { sameAddress } from '../verdicts/apply-alive.ts'
 import { Watch } from './watch.ts'
 import { WATCH_RENEWAL_MS, type WatchStreams } from './watch-streams.ts'
 
-const WATCHED_BY_HASH = 4
+const WATCHED = 5
 /**
  * A member with a lower incarnation is assumed to be a Go member, since Go's incarnations start at
  * 1 and ours start from the clock. We open no crash-detection connection to a Go member, because it
@@ -30,7 +30,7 @@ const STABLE_MS = 10_000
 const pauseMs = backoff(500, WATCH_RENEWAL_MS)
 /**
  * The pause after a member declines our crash-detection connection. A member declines, for example,
- * if it runs a release before 0.5, has `crashWatch` off, or is overloaded.
+ * if it has `crashWatch` off, or is overloaded.
  */
 const DECLINED_MS = 10 * WATCH_RENEWAL_MS
 
@@ -44,11 +44,8 @@ interface Pause {
  * Chooses the members that we watch for a crash, and keeps a `Watch` on each. Go has no such
  * mechanism.
  *
- * We sort the members by the hash of their names, and watch the four that follow us. Members with
+ * We sort the members by the hash of their names, and watch the five that follow us. Members with
  * similar names tend to share a host and to crash together, and the hash separates them.
- *
- * We also watch the member that follows us by name. Releases before 0.8 choose only by name. During
- * a rolling upgrade, a member might otherwise be chosen by neither old nor new members.
  */
 export class Watches implements Task {
   isOver = false
@@ -140,27 +137,23 @@ export class Watches implements Task {
   }
 
   /**
-   * Returns the slots of the members to watch for a crash: the member that follows us in name
-   * order, and the members that follow us in the order of the names' hashes. A slot may occur
-   * twice. Members that are dead, have left or fail `mayWatch` are skipped.
+   * Returns the slots of the members to watch for a crash: those that follow us in the order of the
+   * names' hashes. Members that are dead, have left or fail `mayWatch` are skipped.
    */
   private choose(): number[] {
     const { members, self, selfRecord } = this.core
     const ownHash = selfRecord.name.ringHash
-    const byHash: { readonly slot: number; readonly distance: number }[] = []
-    let byName: Name | undefined
+    const nearest: { readonly slot: number; readonly distance: number }[] = []
     members.forEach((slot, record) => {
       if (slot === self || members.isGone(slot)) return
-      const isNext = byName === undefined || isNearer(selfRecord.name, record.name, byName)
       const distance = (record.name.ringHash - ownHash) >>> 0
-      let place = byHash.length
-      while (place > 0 && distance < byHash[place - 1].distance) place--
-      if ((place === WATCHED_BY_HASH && !isNext) || !this.mayWatch(slot, record)) return
-      if (isNext) byName = record.name
-      byHash.splice(place, 0, { slot, distance })
-      byHash.length = Math.min(byHash.length, WATCHED_BY_HASH)
+      let place = nearest.length
+      while (place > 0 && distance < nearest[place - 1].distance) place--
+      if (place === WATCHED || !this.mayWatch(slot, record)) return
+      nearest.splice(place, 0, { slot, distance })
+      nearest.length = Math.min(nearest.length, WATCHED)
     })
-    return byName === undefined ? [] : [members.slotOf(byName), ...byHash.map(({ slot }) => slot)]
+    return nearest.map(({ slot }) => slot)
   }
 
   private mayWatch(slot: number, { name }: NodeRecord): boolean {
@@ -171,12 +164,4 @@ export class Watches implements Task {
     this.choosesAt = Math.min(this.choosesAt, pause.until)
     return false
   }
-}
-
-/**
- * Whether `one` comes before `other` when the sorted names are read as a ring, starting at `own`.
- */
-function isNearer(own: Name, one: Name, other: Name): boolean {
-  const wraps = one.isBefore(own)
-  return wraps === other.isBefore(own) ? one.isBefore(other) : !wraps
 }

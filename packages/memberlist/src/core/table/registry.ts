@@ -148,16 +148,6 @@ export class Name {
     return (hashOf(0, block, start, end - 1) + Math.imul(block[end - 1], 0x9e3779b1)) | 0
   }
 
-  /** Whether this name sorts before the other one, comparing bytes. */
-  isBefore({ block, start, end }: Name): boolean {
-    const length = Math.min(this.end - this.start, end - start)
-    for (let index = 0; index < length; index++) {
-      const difference = this.block[this.start + index] - block[start + index]
-      if (difference !== 0) return difference < 0
-    }
-    return length < end - start
-  }
-
   get text(): string {
     this.cachedText ??= textFromBytes(this.block, this.start, this.end)
     return this.cachedText

@@ -21,7 +21,7 @@ import type { MemberlistEvent } from './events.ts'
 import { setByName, sortedByName } from './member-list.ts'
 
 /** The core's event types that have no public event of the same name. */
-type InternalEventType = 'name' | 'ping-complete' | 'ping-done' | 'udp-blocked'
+type InternalEventType = 'crash' | 'name' | 'ping-complete' | 'ping-done' | 'udp-blocked'
 
 /** Creates the public, immutable `Member` objects from the engine's member list. */
 export class Snapshots {

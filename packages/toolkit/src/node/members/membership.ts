@@ -77,6 +77,12 @@ export class Membership {
   readonly byes: Emitter<[from: string, instanceId: string, isExiting: boolean]>
   /** Emits when a port that is watched with `watchPort` has refused a connection. */
   readonly closedPorts: Emitter<[name: string, instanceId: string]>
+  /**
+   * Emits when we have seen a member's end: its crash watch closed, its port refuses connections,
+   * and it answers no ping. Gossip may report the failure earlier or much later. A process watches
+   * only five others, and a tunnel that resets and refuses connections looks the same.
+   */
+  readonly crashes: Emitter<[name: string]>
   /** Emits when a member has answered `pingPort`. */
   readonly answeringPorts: Emitter<[name: string, instanceId: string]>
   private readonly byName = new Map<string, Member>()
@@ -125,6 +131,7 @@ export class Membership {
     this.notices = new Emitter(failed)
     this.byes = new Emitter(failed)
     this.closedPorts = new Emitter(failed)
+    this.crashes = new Emitter(failed)
     this.answeringPorts = new Emitter(failed)
     this.emitters = {
       join: new Emitter(failed),
@@ -352,6 +359,9 @@ export class Membership {
         return
       case 'port-answers':
         this.answeringPorts.emit(message.name, message.instanceId)
+        return
+      case 'crashed':
+        this.crashes.emit(message.name)
         return
       case 'port-closed':
         this.closedPorts.emit(message.name, message.instanceId)

@@ -204,6 +204,7 @@ export class MemberHost {
         this.postToNode({ type: 'suspicion', name, isSuspected: event === 'suspect' })
       })
     }
+    list.internal.onCrash((name) => this.postToNode({ type: 'crashed', name }))
     // If the caller created the gossip member, the caller already listens to its warnings.
     if (this.given !== undefined) return
     let hasWarnedOfUdp = false

@@ -243,4 +243,6 @@ export type FromMember =
       readonly isExiting: boolean
     }
   | ({ readonly type: 'port-closed' | 'port-answers' } & Instance)
+  /** The gossip member has seen the end of this member; see `Membership.crashes`. */
+  | { readonly type: 'crashed'; readonly name: string }
   | { readonly type: 'left' }
