@@ -18,7 +18,7 @@ import { calls as toolkit } from '../../packages/toolkit/src/common/calls.genera
 /** By reason. A type's name stands for all its methods, and `*` for any text. */
 const exempt = {
   'hearsay calls it, or a custom transport, storage or coordinator does': `Delegate
-    Storage *MemoryStorage LinkAnswer PartnerChoice StreamConnection
+    Storage LinkAnswer PartnerChoice StreamConnection
     TransportHandler TcpTransport UdpTcpTransport.(close|dial|drain|sendPacket|start)
     MemoryNetwork.(at|later|packetFate|reaches|release) transport:*Streams createCounters
     Observer Coordinator* Discovery LeaseStore StoreRegistry TestCoordinator.connect`,

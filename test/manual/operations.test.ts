@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { deprecatedMetrics } from '../../packages/agent/src/daemon/metrics/deprecated.ts'
 import { Metrics } from '../../packages/agent/src/daemon/metrics/metrics.ts'
 import { FakeMemberlist } from '../../packages/agent/test/fakes/fake-memberlist.ts'
 import { FakeStore } from '../../packages/agent/test/fakes/fake-store.ts'
@@ -73,9 +72,7 @@ describe.each(['docs', 'docs/zh'])('The manual in %s', (folder) => {
   const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
 
   it('documents every metric', () => {
-    const documented = [...exposed].filter(
-      (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
-    )
+    const documented = [...exposed].filter((name) => !/^(process|nodejs)_/.test(name))
     expect(documented.length).toBeGreaterThan(50)
     expect(documented.filter((name) => !spans.has(name))).toEqual([])
   })

@@ -14,6 +14,6 @@ export const calls = /* @__PURE__ */ new Calls({
   'KvStore.stats': {},
   'KvStore.watch': { options: { is: 'object|undefined', fields: { key: 'string', prefix: 'string', since: 'string', signal: 'AbortSignal' } } },
   'openGoExampleStore': { options: { is: 'object|undefined', fields: { storage: 'instance', maxBytes: 'number' } } },
-  'openNativeStore': { options: { is: 'object|undefined', fields: { storage: 'instance', maxBytes: 'number', tombstoneLifeMs: 'number', maxSkewMs: 'number', answerMs: 'number', compareMs: 'number', pullMs: 'number', roundMs: 'number', announceMs: 'number', pushMs: 'number' } } },
+  'openNativeStore': { options: { is: 'object|undefined', fields: { storage: 'instance', maxBytes: 'number', tombstoneLifeMs: 'number', maxSkewMs: 'number', answerMs: 'number', compareMs: 'number' } } },
   'openStorage': { directory: 'string' },
 })

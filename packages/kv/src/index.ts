@@ -1,5 +1,4 @@
 // The public entry point: everything an application may use, and nothing else.
-export { isKvMessage, MemoryStorage } from './deprecated.ts'
 export { KvError, type KvErrorCode, kvErrorCodes } from './errors.ts'
 export { type GoExampleStoreOptions, openGoExampleStore } from './go-example/go-example-store.ts'
 export { isGoExampleMessage } from './go-example/message.ts'

@@ -1,5 +1,3 @@
-import { deprecatedLimits } from './deprecated.ts'
-
 const KiB = 1_024
 const MiB = 1_024 * KiB
 
@@ -108,5 +106,4 @@ export const kvLimits = {
   ranges: 1_024,
   /** The maximum size of a member's name in UTF-8. */
   nameBytes: 255,
-  ...deprecatedLimits,
 } as const

@@ -1,11 +1,10 @@
 import type { Optional } from '@hearsay/memberlist'
 import { checkRange } from './checks.ts'
-import { type DeprecatedSettings, deprecatedDefaults, fromDeprecated } from './deprecated.ts'
 
 /**
  * The store's settings. Except for `maxBytes`, they should be the same on all members of a cluster.
  */
-export interface KvSettings extends DeprecatedSettings {
+export interface KvSettings {
   /**
    * The maximum total size of all keys, values and their overhead. The minimum is 64 KiB. Default:
    * 256 MiB.
@@ -32,8 +31,7 @@ export interface KvSettings extends DeprecatedSettings {
   readonly compareMs: number
 }
 
-export const defaultKvSettings: Readonly<Record<keyof KvSettings, number>> = {
-  ...deprecatedDefaults,
+export const defaultKvSettings: KvSettings = {
   maxBytes: 256 * 1_024 * 1_024,
   tombstoneLifeMs: 86_400_000,
   maxSkewMs: 5_000,
@@ -47,9 +45,7 @@ export const defaultKvSettings: Readonly<Record<keyof KvSettings, number>> = {
  */
 export const minTombstoneLifeMs = (settings: KvSettings): number => settings.tombstoneLifeMs / 24
 
-type Name = Exclude<keyof KvSettings, keyof DeprecatedSettings>
-
-const ranges: Readonly<Record<Name, readonly [number, number]>> = {
+const ranges: Readonly<Record<keyof KvSettings, readonly [number, number]>> = {
   maxBytes: [65_536, Number.MAX_SAFE_INTEGER],
   tombstoneLifeMs: [1_000, 10 * 365 * 86_400_000],
   maxSkewMs: [100, 86_400_000],
@@ -59,11 +55,7 @@ const ranges: Readonly<Record<Name, readonly [number, number]>> = {
 
 export function checkSettings(given: Optional<KvSettings>): KvSettings {
   const present = Object.entries(given).filter(([, value]) => value !== undefined)
-  const settings = {
-    ...defaultKvSettings,
-    ...Object.fromEntries(present),
-    ...fromDeprecated(given),
-  }
+  const settings = { ...defaultKvSettings, ...Object.fromEntries(present) }
   for (const [name, [min, max]] of Object.entries(ranges)) {
     checkRange(name, settings[name as keyof KvSettings], min, max)
   }

@@ -1,5 +1,4 @@
 import type { Delegate, MemberLinks, Memberlist } from '@hearsay/memberlist'
-import type { DeprecatedStats } from './deprecated.ts'
 import type { KvError } from './errors.ts'
 
 /** A key and its value in this member's copy of the map. */
@@ -237,14 +236,12 @@ export const refusalReasons = [
    * about the deletion.
    */
   'deleted',
-  /** @deprecated This reason is no longer used, so its count is always 0. */
-  'stale',
 ] as const
 
 export type RefusalReason = (typeof refusalReasons)[number]
 
 /** A store's statistics. A number that is not marked as a gauge is a counter, which only grows. */
-export interface KvStats extends DeprecatedStats {
+export interface KvStats {
   /** Gauge: keys with a value. */
   readonly keys: number
   /** Gauge: bytes that count against `maxBytes`, including overhead. */
@@ -376,12 +373,6 @@ export interface KeyValueStore extends AsyncDisposable {
 
   /** The error with which the disk currently refuses writes, or undefined while the disk works. */
   readonly refusal: KvError | undefined
-
-  /**
-   * The live members whose keys this store cannot read, because they run hearsay's first release.
-   * It is undefined unless this is a native store that is attached.
-   */
-  readonly unreadableMembers?: readonly string[] | undefined
 
   /**
    * Starts to replicate. Call it once, right after `Memberlist.create`. The native store uses the

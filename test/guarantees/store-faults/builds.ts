@@ -1,7 +1,7 @@
 // Loads the store's real code, of this checkout or of the last release, with the file system and
 // LevelDB replaced. Nothing in the product knows of it.
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { compileFunction } from 'node:vm'
@@ -26,16 +26,17 @@ export type Builds = Readonly<Record<Version, Build>>
 const root = join(import.meta.dirname, '../../..')
 const require = createRequire(import.meta.url)
 
-export async function loadBuilds(commit = LAST_RELEASE.commit): Promise<Builds> {
-  const [today, release] = await Promise.all([load(root), load(sourcesOf(commit))])
+export async function loadBuilds(): Promise<Builds> {
+  const [today, release] = await Promise.all([load(root), load(sourcesOf(LAST_RELEASE.commit))])
   return { today, release }
 }
 
-type Peers = Internal.ReplicaDriver['replica']['peers']
+/** A fault to plant in this checkout's store: the first text in the file is replaced by the second. */
+export type Mutation = readonly [file: string, from: string, to: string]
 
-/** Lists a replica's peers in either build. Releases up to 0.9 call that list `speakers`. */
-export function listPeers(peers: Peers | { readonly speakers: Peers['all'] }): Peers['all'] {
-  return 'all' in peers ? peers.all : peers.speakers
+export async function loadMutant(mutations: readonly Mutation[]): Promise<Builds> {
+  const mutant = await load(root, mutations)
+  return { today: mutant, release: mutant }
 }
 
 function sourcesOf(commit: string): string {
@@ -59,19 +60,23 @@ function sourcesOf(commit: string): string {
   return folder
 }
 
-async function load(checkout: string): Promise<Build> {
+async function load(checkout: string, mutations: readonly Mutation[] = []): Promise<Build> {
   const kv = (file: string): string => JSON.stringify(join(checkout, 'packages/kv/src', file))
-  // 0.7 and earlier have no such folder.
-  const stores = existsSync(join(checkout, 'packages/kv/src/stores')) ? 'stores' : '.'
   const modules = new Map([
     [
       'entry',
       `export * from ${kv('internal.ts')}
        export { openStorage } from ${kv('index.ts')}
-       export { NativeStore } from ${kv(`${stores}/native-store.ts`)}`,
+       export { NativeStore } from ${kv('stores/native-store.ts')}`,
     ],
     ['classic-level', 'export const ClassicLevel = VirtualLevel'],
   ])
+  for (const [file, from, to] of mutations) {
+    const path = join(checkout, 'packages/kv/src', file)
+    const source = readFileSync(path, 'utf8')
+    if (!source.includes(from)) throw new Error(`${file} no longer contains: ${from}`)
+    modules.set(path, source.replace(from, to))
+  }
   const plugin: Plugin = {
     name: 'store',
     resolveId: (name) => {

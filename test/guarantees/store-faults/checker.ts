@@ -19,7 +19,6 @@
 // The checker knows what clients wrote and what members hold. It never reads a replica's
 // history. Exceptions are in `EXCUSES`, and each is one that the manual states.
 import type { Write } from '../../../packages/kv/src/internal.ts'
-import { listPeers } from './builds.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
 import { type ClientWrite, DAY_MS } from './plan.ts'
 import type { World } from './world.ts'
@@ -50,11 +49,9 @@ export const EXCUSES = {
     'a doubted key is kept, when all members that had its deletion have lost their data',
   'earlier value':
     'a deleted value beats an earlier one, from a member that never saw it or had a slow clock',
-  'false report': 'beside the last release, a doubted key is kept',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
   'many origins':
     'a full history has forgotten a deletion, or has counted a forgotten write as missed',
-  'last release': 'in a mixed cluster, a member of the last release has the faults of that release',
 } as const
 
 export type Excuse = keyof typeof EXCUSES
@@ -175,7 +172,7 @@ export class Checker {
     member.log(`writes ${name}${ttlMs === undefined ? '' : ` for ${ttlMs / 1_000} s`}`)
     const version = versionOf(write)
     const peers = process.driver?.replica.peers
-    const isAlone = peers !== undefined && listPeers(peers).length === 0
+    const isAlone = peers !== undefined && peers.all.length === 0
     const isBehindAlone =
       member.clockAheadMs < 0 && (isAlone || this.accountOf(member).clockChangedIn !== process)
     if (before !== undefined && version <= versionOf(before)) {
@@ -337,7 +334,7 @@ export class Checker {
     const { trueTime } = this.world
     return replicas.flatMap(({ peers, state }) => {
       const { name } = state.self
-      if (!state.isFull && listPeers(peers).some(({ isCaughtUpWith }) => !isCaughtUpWith))
+      if (!state.isFull && peers.all.some(({ isCaughtUpWith }) => !isCaughtUpWith))
         return `${name} has neither caught up nor says that it is full`
       const isStale = (key: string): boolean =>
         replicas.some((other) => {
@@ -459,8 +456,7 @@ export class Checker {
     return (
       member.clockAheadMs < 0 &&
       this.now < this.accountOf(member).metFirstPeerAt + CLOCK_READ_AFTER_MS &&
-      driver !== undefined &&
-      listPeers(driver.replica.peers).every(({ clockLead }) => clockLead === undefined)
+      driver?.replica.peers.all.every(({ clockLead }) => clockLead === undefined) === true
     )
   }
 
@@ -496,7 +492,6 @@ export class Checker {
       this.excuse(member, 'new history')
     else if (replaced !== undefined && this.hidesDeletion(replaced, written))
       this.excuse(member, 'earlier value')
-    else if (isRewritten && this.isMixed) this.excuse(member, 'false report')
     else if (isRewritten && this.isAnyOvertaken(written)) this.excuse(member, 'deletion first')
     else if (isRewritten && !this.hasWitness(written)) this.excuse(member, 'no witness')
     else if (this.isBeyondHistory(written)) this.excuse(member, 'many origins')
@@ -534,10 +529,6 @@ export class Checker {
       this.world.trueTime >= deleted.stampMs + DAY_MS || this.mayBeEvicted(deleted)
     const isUnaware = earlier.after < deleted.version || earlier.isFromSlowClock
     return isForgotten && isUnaware && earlier.version < deleted.version
-  }
-
-  private get isMixed(): boolean {
-    return this.world.plan.versions === 'mixed'
   }
 
   /** One value whose deletion came first casts doubt on all that its member holds. */
@@ -589,7 +580,7 @@ export class Checker {
   private heardSecondHand(doubter: Member, written: Written): boolean {
     const driver = doubter.process?.driver
     if (driver === undefined || this.isWitness(doubter, written)) return false
-    return listPeers(driver.replica.peers).some(({ name, doubtedSince }) => {
+    return driver.replica.peers.all.some(({ name, doubtedSince }) => {
       const peer = named(this.members, name)
       const droppedAt = this.accountOf(peer).droppedAt.get(written)
       if (doubtedSince === undefined || droppedAt === undefined) return false
@@ -629,9 +620,7 @@ export class Checker {
   }
 
   private reportAt(member: Member, kind: Violation['kind'], text: string): void {
-    const isOld = this.world.plan.versions !== 'release' && member.process?.version === 'release'
-    if (isOld) this.excuse(member, 'last release')
-    else this.report(kind, `${member.name} ${text}`)
+    this.report(kind, `${member.name} ${text}`)
   }
 
   private excuse(member: Member, excuse: Excuse): void {
@@ -642,7 +631,7 @@ export class Checker {
 
 function doubtsPeer({ process }: Member): boolean {
   const peers = process?.driver?.replica.peers
-  return peers !== undefined && listPeers(peers).some((each) => each.doubtedSince !== undefined)
+  return peers?.all.some((each) => each.doubtedSince !== undefined) === true
 }
 
 const versions = new WeakMap<Write, string>()

@@ -30,15 +30,13 @@ export class FirstCopies {
   }
 
   started(process: MemberProcess): void {
-    if (process.version !== 'today' || process.driver?.replica.state.entries.size !== 0) return
+    if (process.driver?.replica.state.entries.size !== 0) return
     const keysOf = (other: MemberProcess | undefined): string[] =>
       [...this.isLasting.keys()].filter(
         (key) => other?.driver?.replica.state.entries.get(key)?.isProvisional === false,
       )
     const others = this.members.map((member) => member.process)
-    // Release 0.6 does not say which process answers, so its restarts can go unnoticed.
-    const sources = others.filter((other) => other?.version === 'today')
-    const held = new Map(sources.map((other) => [other, keysOf(other)]))
+    const held = new Map(others.map((other) => [other, keysOf(other)]))
     process.driver.replica.sources.isWaiting = true
     this.copies.set(process, { machine: new CopyMachine(SEARCH_MS), held, due: new Set() })
   }

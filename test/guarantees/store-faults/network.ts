@@ -2,7 +2,6 @@
 // member learns of a start, a death or a cut in its own time, and may miss a quick restart.
 import type { Write } from '../../../packages/kv/src/internal.ts'
 import { Generator } from '../../../packages/virtual/src/generator.ts'
-import { listPeers } from './builds.ts'
 import type { Checker } from './checker.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
 import { SlowLines } from './slow-lines.ts'
@@ -124,7 +123,7 @@ export class Network {
         const isThere = this.isConnected(observer, subject)
         if (isThere === (driver.replica.peers.get(subject.name) !== undefined)) return
         observer.log(`sees ${subject.name} ${isThere ? 'come' : 'go'}`)
-        if (listPeers(driver.replica.peers).length === 0) this.checker.metFirstPeer(observer)
+        if (driver.replica.peers.all.length === 0) this.checker.metFirstPeer(observer)
         if (isThere) driver.present(subject.name)
         else driver.absent(subject.name)
       })

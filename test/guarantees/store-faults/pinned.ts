@@ -1,5 +1,4 @@
 // Plans that are written out, so that they stay the same when the generator changes.
-import type { Version } from './builds.ts'
 import type { Excuse } from './checker.ts'
 import { DAY_MS, FEW_ORIGINS, HOUR_MS, type Plan, type Step } from './plan.ts'
 
@@ -18,8 +17,11 @@ function put(member: number, key = 'k0', ttlMs?: number): Step {
   return { do: 'write', member, writes: [{ key, bytes: 8, ...(ttlMs !== undefined && { ttlMs }) }] }
 }
 
-function start(member: number, version: Version = 'today', waitMs = 10_000): Step[] {
-  return [{ do: 'start', member, version, disk: 'own', isNoticed: true, diesAt: [] }, wait(waitMs)]
+function start(member: number, waitMs = 10_000): Step[] {
+  return [
+    { do: 'start', member, version: 'today', disk: 'own', isNoticed: true, diesAt: [] },
+    wait(waitMs),
+  ]
 }
 
 /** Two agents that hold `k0`, unless the setting says otherwise. */
@@ -52,12 +54,10 @@ const missDeletion: Step[] = [
 ]
 
 /** A newcomer gets the history of a full member, and then the deleted value from a stale one. */
-function staleCopy(version: Version, versions: Plan['versions'] = version): Plan {
-  const steps = [stop(c), evict, start(c, version), start(b, version), wait(120_000)]
-  return plan(steps, { ...three, versions, faults: ['eviction'] })
-}
-
-export const STALE_COPY = { today: staleCopy('today'), release: staleCopy('release') }
+export const STALE_COPY = plan([stop(c), evict, start(c), start(b), wait(120_000)], {
+  ...three,
+  faults: ['eviction'],
+})
 
 const deploys = Array.from({ length: FEW_ORIGINS + 2 }, () => deploy).flat()
 const twenty = Array.from({ length: 20 }, (_, index) => put(a, `k${index}`))
@@ -135,7 +135,7 @@ export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
   // A full member drops the key, but cannot add the history that has the deletion.
   'second hand': plan([
     stop(a), stop(b), remove(c), put(c, 'k1'), skip(),
-    limit(a, 0), start(a, 'today', 3_000), stop(c), start(b), wait(30_000),
+    limit(a, 0), start(a, 3_000), stop(c), start(b), wait(30_000),
   ], { kinds: ['agent', 'agent', 'agent'] }),
   'no witness': plan([
     stop(a), stop(b), remove(c), put(c, 'k1'), skip(),
@@ -145,12 +145,8 @@ export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
     cut(c, a, b), put(c), wait(), put(a), wait(),
     stop(b), remove(a), skip(), heal, wait(20_000),
   ], three),
-  'false report': staleCopy('release', 'mixed'),
   'evicted early': plan([evict], { faults: ['eviction'] }),
   'many origins': plan([
     stop(b), remove(a), skip(), deploys,
   ], { isInSmallParts: true }),
-  'last release': plan([
-    evict, stop(a), limit(a, Infinity), start(a, 'release'), start(b),
-  ], { versions: 'mixed', faults: ['eviction'] }),
 }

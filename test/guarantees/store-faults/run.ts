@@ -32,9 +32,7 @@ export async function runPlan(
   for (const build of Object.values(builds)) {
     for (const [name, small] of Object.entries(SMALL_PARTS)) {
       const usual = kvLimits[name as keyof typeof SMALL_PARTS]
-      // Up to 0.7, a full history forgot origins that it still needed.
-      const isSmall = plan.isInSmallParts && (name !== 'origins' || plan.versions === 'today')
-      Object.assign(build.kvLimits, { [name]: isSmall ? small : usual })
+      Object.assign(build.kvLimits, { [name]: plan.isInSmallParts ? small : usual })
     }
     Object.assign(build.kvLimits, {
       pushValueBytes: plan.hasLargeValues ? 50 : kvLimits.pushValueBytes,

@@ -1,47 +1,46 @@
 // @module-tag simulation
 import { beforeAll, expect, it } from 'vitest'
-import { type Builds, loadBuilds } from './builds.ts'
+import { type Builds, loadBuilds, loadMutant, type Mutation } from './builds.ts'
 import { EXCUSED, GUARDED, STALE_COPY } from './pinned.ts'
 import { drawPlan, type Fault } from './plan.ts'
 import { runPlan } from './run.ts'
 
 let builds: Builds
-let pinnedBuilds: Builds
 beforeAll(async () => {
-  builds = await loadBuilds('cca3fab')
-  pinnedBuilds = await loadBuilds('4e2352d')
+  builds = await loadBuilds()
 })
 
-async function firstLoss(fault: Fault) {
-  for (let seed = 1; seed <= 500; seed++) {
-    const plan = drawPlan(seed, { versions: 'release', faults: [fault] })
-    const { violations } = await runPlan(plan, builds)
-    if (violations.some(({ kind }) => kind === 'lost')) return runPlan(plan, builds, 'on')
-  }
-  return undefined
-}
+const believesPeers: Mutation = [
+  'replica/long-absence.ts',
+  'absent.length > this.countMissed(history)',
+  'false',
+]
+const acceptsDeleted: Mutation = ['replica/state.ts', 'if (!isOver && isGone &&', 'if (false &&']
+const answersEarly: Mutation = [
+  'stores/native-store.ts',
+  'await this.stored()',
+  'this.stored().catch(() => {})',
+]
 
-it.for([
-  ['is killed while it repairs its files', 'damage', /stops \(.*\) at: .*(entries|confirmed)/],
-  ['has a clock that is ahead', 'clock', /clock . aheadMs=[1-9]/],
-  [
-    'copies from a member that restarts empty',
-    'mid-copy',
-    /stops \(kill\) at: (differences|lack|missing)/,
-  ],
-] as const)(
-  'the fault search finds that release 0.6 loses keys at a healthy member if another member %s',
-  async ([, fault, cause]) => {
-    const trace = (await firstLoss(fault))?.trace.join('\n')
-    expect(trace).toMatch(cause)
-    expect(trace).toMatch(/ (.) gets from .: deleted .*\n(.* \1 holds .*\n)+.*VIOLATION lost: \1 /)
-  },
-)
+it.for<[string, Mutation, Fault, string]>([
+  ['believes a peer that has lost keys', believesPeers, 'lost-entries', 'lost'],
+  ['accepts a value that it has seen deleted', acceptsDeleted, 'eviction', 'returned'],
+  ['acknowledges a write before it is stored', answersEarly, 'damage', 'lost'],
+])('the fault search finds a violation in a store that %s', async ([, mutation, fault, kind]) => {
+  const mutant = await loadMutant([mutation])
+  const planOf = (seed: number) => drawPlan(seed, { versions: 'today', faults: [fault] })
+  const finds = async (seed: number) =>
+    (await runPlan(planOf(seed), mutant)).violations.some((each) => each.kind === kind)
+  let seed = 1
+  while (seed <= 200 && !(await finds(seed))) seed++
+  expect(seed).toBeLessThanOrEqual(200)
+  expect((await runPlan(planOf(seed), builds)).violations).toEqual([])
+})
 
 it.for(Object.entries(EXCUSED))(
   'the checker reports the known limitation "%s", and no violation, for the faults that are known to trigger it',
   async ([excuse, plan]) => {
-    const { excuses, violations } = await runPlan(plan, pinnedBuilds)
+    const { excuses, violations } = await runPlan(plan, builds)
     expect(violations).toEqual([])
     expect(excuses).toContain(excuse)
   },
@@ -50,14 +49,12 @@ it.for(Object.entries(EXCUSED))(
 it.for(Object.entries(GUARDED))(
   'the checker finds neither a violation nor a known limitation if %s',
   async ([, plan]) => {
-    expect(await runPlan(plan, pinnedBuilds)).toMatchObject({ violations: [], excuses: [] })
+    expect(await runPlan(plan, builds)).toMatchObject({ violations: [], excuses: [] })
   },
 )
 
-it('the checker finds that a new member brings back a deleted key in release 0.7, but not in the current release', async () => {
-  const { violations } = await runPlan(STALE_COPY.release, pinnedBuilds)
-  expect(violations.at(0)?.kind).toBe('returned')
-  expect((await runPlan(STALE_COPY.today, pinnedBuilds)).violations).toEqual([])
+it('a new member does not bring back a key whose deletion is in the history that it has copied', async () => {
+  expect((await runPlan(STALE_COPY, builds)).violations).toEqual([])
 })
 
 it('the fault search replays a seed exactly, with or without a trace', async () => {
@@ -68,7 +65,7 @@ it('the fault search replays a seed exactly, with or without a trace', async () 
 })
 
 it('two new members do not take their copies for complete if the source died in the middle of a leaf', async () => {
-  expect((await runPlan(drawPlan(208_200_129), pinnedBuilds)).violations).toEqual([])
+  expect((await runPlan(drawPlan(208_200_129), builds)).violations).toEqual([])
 })
 
 it.for([
@@ -77,7 +74,7 @@ it.for([
 ] as const)(
   'the checker reports only the known limitation "%s" for the seed that found it',
   async ([excuse, seed, hasSlowLines]) => {
-    const outcome = await runPlan(drawPlan(seed, { hasSlowLines }), pinnedBuilds)
+    const outcome = await runPlan(drawPlan(seed, { hasSlowLines }), builds)
     expect(outcome).toMatchObject({ violations: [], excuses: [excuse] })
   },
 )

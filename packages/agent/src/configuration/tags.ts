@@ -7,7 +7,7 @@ import { texts } from './file.ts'
 import { readGiven } from './refusal.ts'
 
 /** The first byte of tags in Serf's own encoding. */
-export const TAGS_MARKER = 0xff
+const TAGS_MARKER = 0xff
 
 const source = 'The metadata'
 

@@ -22,7 +22,6 @@ export const verdictCodes = [
   'stuck',
   'clock',
   'store',
-  'store-version',
   'store-wire',
   'data-gone',
   'degraded',
@@ -86,10 +85,7 @@ export const viewSchema = object('View', {
   verdicts: z
     .array(verdictSchema)
     .describe('The problems that were found, with likely causes before their effects'),
-  notices: z
-    .array(verdictSchema)
-    .optional()
-    .describe('Findings that may be intended or temporary. Releases up to 0.9 send none'),
+  notices: z.array(verdictSchema).optional().describe('Findings that may be intended or temporary'),
 })
 export type ViewJson = z.infer<typeof viewSchema>
 

@@ -50,7 +50,7 @@ export const kvPageEndSchema = z.object({
   bytes: count,
   large: z.object(kvEntrySchema.pick({ key: true, bytes: true, expiresAt: true }).shape).optional(),
   next: text.optional(),
-  /** Why the agent may lack keys, or false if it has all. Release 0.7 omits this field. */
+  /** Why the agent may lack keys, or false if it has all. */
   incomplete: z.union([text, z.literal(false)]).optional(),
   /**
    * What the operator should do about the missing keys. It is set only if the agent is alone. The

@@ -217,7 +217,6 @@ const reasonSchema = z.strictObject({
       'cut-off',
       'store',
       'store-behind',
-      'store-version',
       'data-gone',
     ])
     .describe('A stable identifier for programs'),

@@ -1,5 +1,5 @@
-import { KvError, openNativeStore } from '@hearsay/kv'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { KvError } from '@hearsay/kv'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { Readiness } from '../../src/daemon/lifecycle/readiness.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
@@ -171,57 +171,10 @@ describe('The readiness check', () => {
   })
 })
 
-describe('When a peer does not advertise a key/value store,', () => {
-  async function joined(refutations = 0) {
-    vi.useFakeTimers({ toFake: ['performance'] })
-    onTestFinished(() => void vi.useRealTimers())
-    const other = memberOf('old')
-    const list = Object.assign(new FakeMemberlist([other]), {
-      announce: () => {},
-      beforeLeave: () => () => {},
-      internal: { afterLeaveTasks: () => () => {} },
-      off: () => {},
-      stats: () => ({ protocol: { refutations } }),
-    })
-    const store = await openNativeStore()
-    onTestFinished(() => {
-      // Otherwise the store would wait for that member.
-      list.tell({ type: 'leave', member: other })
-      return store[Symbol.asyncDispose]()
-    })
-    await store.attach(list, { answer: () => {}, ask: async () => undefined })
-    const readiness = new Readiness(list, store)
-    readiness.isJoining = true
-    list.tell({ type: 'join', member: other })
-    readiness.isJoining = false
-    return { list, other, readiness, codes: () => readiness.reasons.map(({ code }) => code) }
-  }
-
-  test.each([
-    [0, 1_500],
-    [1, 6_000],
-  ])(
-    "an agent that has refuted %i suspicions waits %i ms for a message from that peer's store, and then becomes ready",
-    async (refutations, waitMs) => {
-      const { list, codes } = await joined(refutations)
-      list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
-      vi.advanceTimersByTime(waitMs - 1)
-      expect(codes()).toEqual(['joining'])
-      vi.advanceTimersByTime(1)
-      expect(codes()).toEqual([])
-    },
-  )
-
-  test.each([{ state: 'left' }, { speaks: { map: true } }])(
-    "the agent stays unready if the peer turns out to run the store of release 0.1, until the peer's member record changes to %j",
-    async (change) => {
-      const { list, other, codes, readiness } = await joined()
-      list.tell({ type: 'message', bytes: Buffer.from('\xf5hkv\x01\x00\x03old', 'latin1') })
-      vi.advanceTimersByTime(600_000)
-      expect(codes()).toEqual(['store-version'])
-      expect(readiness.reasons[0].text).toContain('hearsay kv export')
-      Object.assign(other, change)
-      expect(codes()).toEqual([])
-    },
-  )
+test('An agent that has joined a member without a store, such as a Go program, is ready at once', () => {
+  const { codes, readiness, tell } = memberWith()
+  readiness.isJoining = true
+  tell('join', 'go')
+  readiness.isJoining = false
+  expect(codes()).toEqual([])
 })

@@ -43,15 +43,6 @@ describe('An export refuses to overwrite an earlier backup', () => {
     expect(await refusal()).toContain('files were damaged')
   })
 
-  test('while the agent cannot read the keys of another member', async () => {
-    const { refusal, store } = await start()
-    const value = ['old']
-    Object.defineProperty(store, 'unreadableMembers', { value })
-    expect(await refusal()).toContain('cannot read the keys')
-    value.pop()
-    expect(await refusal()).toBeUndefined()
-  })
-
   test('if the agent runs with --kv go-example and its store was full at startup, so that some keys may not have been loaded', async () => {
     const prepare = (store) => {
       const stats = store.stats()

@@ -220,15 +220,6 @@ describe('The history of state changes', () => {
   })
 })
 
-test('Members whose store uses an incompatible format are diagnosed as "store-version"', async () => {
-  const { diagnosis } = diagnosisOf([agentAt('b'), memberOf('old')], {
-    b: report({ unreadable: ['old'] }),
-  })
-  expect((await diagnosis.view()).verdicts).toMatchObject([
-    { code: 'store-version', members: ['old'] },
-  ])
-})
-
 test.each([
   [['b', 'c'], true],
   [['b'], false],

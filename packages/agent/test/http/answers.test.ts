@@ -131,7 +131,6 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
     { path: '/v1/ask/stock?member=bob', status: 502, before: askingFails('ERR_MEMBER_GONE') },
     { path: '/v1/ask/stock?member=bob', status: 504, before: askingFails('ERR_TIMEOUT') },
   ],
-  'get /v1/activity': [{ path: '/v1/activity', status: 200 }],
   'get /v1/events': [{ path: '/v1/events', status: 200 }],
   'get /v1/keys': [
     { path: '/v1/keys', status: 200 },

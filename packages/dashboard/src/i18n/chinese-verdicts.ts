@@ -116,10 +116,6 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '{names} 尚未就绪。',
     '它还没有复制完其他成员的键值。如果一直如此，请检查 gossip 端口和链路端口的 TCP 连接。',
   ],
-  'store-version': [
-    '{names} 运行的是第一个发行版，新版成员无法读取其键值。',
-    '新旧成员之间不会同步写入。没有数据目录时，键值会随最后一个旧成员一起丢失。',
-  ],
   'store-wire': [
     '{names} 与 Agent 之间的键值不互通。',
     '它使用 Go 示例的协议写入键值，而 Agent 默认使用自己的协议，因此双方都会忽略对方的写入。',

@@ -86,9 +86,8 @@ export class WriteBarrier {
  * Tracks which local writes one peer has confirmed.
  *
  * A transfer announces the unconfirmed writes to the peer without their values, a limited number at
- * a time. The peer confirms the writes that it has, and fetches the rest. Peers on older releases
- * answer these messages too. Transfers run one at a time, and calls of `wait` that arrive during a
- * transfer share the next one.
+ * a time. The peer confirms the writes that it has, and fetches the rest. Transfers run one at a
+ * time, and calls of `wait` that arrive during a transfer share the next one.
  */
 class WriteReceipts {
   private readonly driver: ReplicaDriver

@@ -2,7 +2,6 @@ import { Buffer } from 'node:buffer'
 import type { Delegate, Memberlist, MemberlistEvent, Optional } from '@hearsay/memberlist'
 import { calls } from '../calls.generated.ts'
 import { checkCondition } from '../checks.ts'
-import { deprecatedStats } from '../deprecated.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
 import type { CopyProgress } from '../replica/copy-machine.ts'
@@ -118,7 +117,6 @@ class GoExampleStore extends BaseStore implements KvStore {
     return {
       ...this.ownStats,
       ...this.counters,
-      ...deprecatedStats(this.counters, 0),
       refused: { ...this.counters.refused },
       keys: items.size,
       bytes,

@@ -1,5 +1,5 @@
 import { kvLimits } from '../limits.ts'
-import { type MessageOf, type Responder, WANTS_AWAITED, WANTS_EVIDENCE } from '../wire/message.ts'
+import { type MessageOf, type Responder, WANTS_COPIES, WANTS_EVIDENCE } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
@@ -43,21 +43,11 @@ interface Comparison {
   history: ReplicaHistory | undefined
   /**
    * The id of the peer's process, and the time up to which it has expired values or evicted
-   * tombstones. Both come from its last answer. Undefined if the peer runs 0.6 or earlier.
+   * tombstones. Both come from its last answer. Undefined until it has answered.
    */
   evidence: Responder | undefined
-  /**
-   * Our writes that the peer has received but no longer holds. Undefined if we cannot determine
-   * them.
-   */
-  absent: Write[] | undefined
-  /**
-   * The data that `isCopied` needs to check whether we have fully copied a leaf of the hash tree,
-   * by leaf. Only a peer on 0.6 or earlier needs that check, because it does not say which of our
-   * writes it lacks. `sum` is the peer's checksum of the leaf. `hadOld` is true if one of our
-   * values there was so old that the peer may have deleted it and forgotten the tombstone.
-   */
-  readonly expected: Map<number, { readonly sum: number; readonly hadOld: boolean }>
+  /** Our writes that the peer has received but no longer holds. */
+  readonly absent: Write[]
   /**
    * Our writes of keys for which the peer has sent a value that we did not accept, usually an older
    * one. The peer still has those keys, so it cannot have deleted them.
@@ -152,7 +142,7 @@ export class Comparisons {
       core.sources.wantsReports || core.peers.all.some(({ isCopied }) => !isCopied)
     const pending: MessageOf<'compare'> = {
       type: 'compare',
-      request: ++this.requests + (wantsCopied ? WANTS_AWAITED : 0),
+      request: ++this.requests + (wantsCopied ? WANTS_COPIES : 0),
       wantsHistory: wantsHistory && !wantsAll,
       sums: core.state.entries.groupSums(),
     }
@@ -169,7 +159,6 @@ export class Comparisons {
       history: undefined,
       evidence: undefined,
       absent: [],
-      expected: new Map(),
       ahead: new Set(),
       self: core.state.self,
       oldPushes: this.inbox.oldPushes,
@@ -217,34 +206,34 @@ export class Comparisons {
     const { current } = this
     if (current?.peer !== peer || current.pending.request !== answer.request) return
     if (current.pending.type !== 'compare') return
+    const { evidence } = answer
+    if (evidence === undefined) {
+      this.core.refuse('malformed', peer.name)
+      return
+    }
     this.silent.delete(peer)
-    current.evidence = answer.evidence
+    current.evidence = evidence
     current.replaces = this.core.sources.coveredBy(answer.copied)
-    peer.isOlderRelease = answer.evidence === undefined
     if (current.pending.wantsHistory) {
       current.history = new ReplicaHistory()
       current.history.merge(answer.history)
     }
-    const { state, time } = this.core
+    const { state } = this.core
     const sizeBefore = state.entries.size
     // A peer with a small store includes its writes in this answer. A write that we do not accept
     // here is not lost: its leaf of the hash tree still differs, so the loop below requests that
     // leaf.
-    current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
+    current.taken += this.inbox.receive(peer, evidence.writes).taken
     const differing = state.entries.differingLeaves(answer.groups)
     for (const [leaf, sum] of differing) {
       // A sum of 0 means that the peer has no writes in this leaf of the hash tree, so there is
       // nothing to request. That is true for most leaves of a new peer.
       if (sum === 0) this.findAbsent(current, leaf, () => true)
       else current.leaves.push(leaf)
-      if (!peer.isOlderRelease) continue
-      const ours = [...state.entries.writesIn(leaf)]
-      const hadOld = ours.some((write) => write.hasValue && state.mayBeDeleted(write, time))
-      current.expected.set(leaf, { sum, hadOld })
     }
-    const originId = answer.evidence?.originId
+    const { originId } = evidence
     const { unfinished = [], awaited = [] } = answer
-    if (answer.request >= WANTS_AWAITED) {
+    if (answer.request >= WANTS_COPIES) {
       const filledHere = allLeaves().filter((leaf) => state.entries.leafSum(leaf) !== 0).length
       const emptyThere = differing.size - current.leaves.length
       current.report = { originId, unfinished, awaited, isSparse: emptyThere > filledHere / 2 }
@@ -263,7 +252,7 @@ export class Comparisons {
     if (current.pending.type !== 'lack') return
     // If the peer has restarted during the comparison, its earlier answers came from a process that
     // no longer exists, and cannot be relied on.
-    const isRestarted = answer.evidence?.originId !== current.evidence?.originId
+    const isRestarted = answer.evidence.originId !== current.evidence?.originId
     if (isRestarted || (answer.doneLeaves === 0 && answer.writes.length === 0)) {
       this.fail(current)
       return
@@ -291,9 +280,7 @@ export class Comparisons {
       done.push(...current.leaves.splice(0, 1))
     }
     current.evidence = answer.evidence
-    if (answer.evidence === undefined) {
-      if (!done.every((leaf) => this.isCopied(current, leaf))) current.absent = undefined
-    } else if (answer.evidence.surplus.length > 0) {
+    if (answer.evidence.surplus.length > 0) {
       const surplus = new Set(answer.evidence.surplus)
       for (const leaf of done) this.findAbsent(current, leaf, ({ digest }) => surplus.has(digest))
     }
@@ -330,28 +317,10 @@ export class Comparisons {
     leaf: number,
     isSurplus: (write: Write) => boolean,
   ): void {
-    if (absent === undefined || history === undefined) return
+    if (history === undefined) return
     for (const write of this.core.state.entries.writesIn(leaf)) {
       if (isSurplus(write) && history.has(write.origin.id, write.number)) absent.push(write)
     }
-  }
-
-  /**
-   * Whether we have fully copied this leaf of the hash tree from a peer on 0.6 or earlier. We must
-   * hold every write that the peer had there. We must also hold no value that the peer knows to be
-   * deleted.
-   */
-  private isCopied({ expected, history }: Comparison, leaf: number): boolean {
-    const { entries } = this.core.state
-    const { sum, hadOld = true } = expected.get(leaf) ?? {}
-    if (entries.leafSum(leaf) === sum) return true
-    // The checksums still differ. That is expected if we hold a write that the peer had not
-    // received. Without such a write, the peer may have restarted empty during the comparison, so
-    // the leaf does not count as copied. Nor does it count if we had an old value here, which the
-    // peer may have deleted.
-    const isLater = ({ origin, number }: Write): boolean =>
-      history?.has(origin.id, number) === false
-    return !hadOld && [...entries.writesIn(leaf)].some(isLater)
   }
 
   /** Ends a comparison in which the peer did not answer, restarted, or sent an empty answer. */
@@ -417,19 +386,15 @@ export class Comparisons {
     const { peer, history, evidence, absent, ahead, isWhole } = comparison
     const { core, absence } = this
     const { at, state, time } = core
-    if (history === undefined || comparison.self !== state.self) return
+    if (history === undefined || evidence === undefined || comparison.self !== state.self) return
     for (const { originId, numbers } of history.list())
       core.checkOwnNumber(originId, numbers.highest)
     // `absent` lists our writes that the peer no longer holds. They count as deleted only if we
     // missed none of the peer's writes (`isWhole`). A write that we missed may be a newer value of
     // one of those keys.
-    const isConclusive = absent !== undefined && isWhole
-    if (isConclusive) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
+    if (isWhole) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
     // Ignore a peer whose clock is far ahead, because it has expired keys that are still valid.
-    // `discardedUntil` is the time up to which the peer has expired keys. Releases up to 0.6 do not
-    // report it, so for them we use the time of the peer's clock.
-    const discardedUntil =
-      evidence?.discardedUntil ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
+    const { discardedUntil } = evidence
     if (discardedUntil > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
@@ -440,7 +405,7 @@ export class Comparisons {
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)
     for (const write of peer.reported) if (!isAbsent(write)) peer.reported.delete(write)
-    if (!isConclusive) {
+    if (!isWhole) {
       if (peer.isReportComplete) absence.settle(peer, { history, absent: [...peer.reported] })
       return
     }

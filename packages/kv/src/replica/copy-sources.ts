@@ -20,8 +20,8 @@ interface CopiedMember {
 /** What a peer has shown of its entries, before we had copied them all. */
 interface Offer {
   readonly receivedAt: number
-  /** The id of the peer's process. Undefined if the peer runs 0.6 or earlier. */
-  readonly originId: string | undefined
+  /** The id of the peer's process. */
+  readonly originId: string
   /** The writes that the peer had received. */
   readonly history: ReplicaHistory | undefined
   /** The peer's checksums of the leaves in which it has entries that we have not fetched. */
@@ -268,7 +268,7 @@ export class CopySources {
   ): Candidate | 'recovered' {
     const { offer } = source
     const candidate = candidateOf(source, peer)
-    const isSameProcess = offer?.originId !== undefined && offer.originId === report?.originId
+    const isSameProcess = offer !== undefined && offer.originId === report?.originId
     if (isSameProcess || this.hasAll(source)) return 'recovered'
     if (candidate === 'ruled-out') return candidate
     if (offer !== undefined) {

@@ -29,7 +29,7 @@ const SILENCE_MS = 400
  * Equal hash trees would prove that, but under load the trees are never equal as a whole. So each
  * leaf counts as done as soon as its sum has matched once. The writes of the other leaves are
  * announced without their values, a limited number at a time. The peer fetches the writes that it
- * lacks, and confirms the rest. Peers on older releases answer these messages too.
+ * lacks, and confirms the rest.
  */
 export class ReplicaHandover {
   private readonly core: ReplicaCore

@@ -110,7 +110,6 @@ export class IncomingWrites {
     }
     if (toFetch.length > 0) this.fetch(peer, toFetch, isAwaited)
     if (isFetched) this.fetchRest(peer)
-    if (peer.isOlderRelease) for (const write of deleted) state.expireAgain(write, time)
     if (deleted.length > 0) core.send(peer.name, { type: 'deleted', writes: deleted })
     return { taken, isWhole }
   }

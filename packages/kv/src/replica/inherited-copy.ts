@@ -2,10 +2,10 @@ import type { ReplicaPeer } from './peers.ts'
 
 /** What a peer said about itself at the start of a comparison. */
 export interface CopyReport {
-  readonly originId: string | undefined
-  /** The members whose keys it has copied only in part. Releases up to 0.10 name none. */
+  readonly originId: string
+  /** The members whose keys it has copied only in part. */
   readonly unfinished: readonly string[]
-  /** The unfinished copies that keep the peer from being ready. Releases up to 0.11 name none. */
+  /** The unfinished copies that keep the peer from being ready. */
   readonly awaited: readonly string[]
   /** Whether most of our leaves were empty there, as they are at a peer with only new writes. */
   readonly isSparse: boolean

@@ -46,7 +46,7 @@ export interface Findings {
  *
  * - `isTooFarAhead`: over ten years ahead. We refuse the write, so that nobody can block a key.
  * - `isAhead`: over an hour ahead, so its real age is unknown. We refuse or drop it like an old
- *   write. A member on 0.7 does not drop it, and neither does one whose own clock is ahead too.
+ *   write. A member whose own clock is ahead too does not drop it.
  * - `isYoung`: under an hour old. It does not count as missed, because its tombstone would still
  *   exist. It does count while expired keys are being evicted.
  * - `mayBeDeleted`: at least an hour old, or `isOld`. We refuse the write if we have received it
@@ -61,10 +61,8 @@ export interface Findings {
  * - `mayBeReturning`: `isOld` and missing here, although we should have received it long ago. Our
  *   history is full and may have forgotten it. We accept the write, with the warning `kept`.
  *
- * A peer on 0.6 or earlier does not say which of our writes it lacks. We collect its `deleted`
- * messages instead, and start counting once they repeat. We do the same with any peer while we have
- * no room for all of its keys. `Comparisons.isCopied` decides whether we may merge the history of a
- * peer on such a release.
+ * While we have no room for all of a peer's keys, a comparison cannot show which of our writes it
+ * lacks. We collect its `deleted` messages instead, and start counting once they repeat.
  */
 export class LongAbsence {
   private readonly core: ReplicaCore

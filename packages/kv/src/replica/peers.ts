@@ -75,8 +75,6 @@ export class ReplicaPeer {
    * with higher sequence numbers are recent too.
    */
   recent: Pick<Write, 'origin' | 'number' | 'ms'> | undefined
-  /** Whether the peer runs 0.6 or an earlier release. */
-  isOlderRelease = false
   /**
    * The checksum of all the peer's entries, from its last status message. A handover clears it
    * whenever the peer answers one of its `compare` requests.

@@ -3,8 +3,7 @@ import {
   type KvMessage,
   type MessageOf,
   type Responder,
-  WANTS_AWAITED,
-  WANTS_COPIED,
+  WANTS_COPIES,
   WANTS_EVIDENCE,
 } from '../wire/message.ts'
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
@@ -87,12 +86,12 @@ export class ReplicaResponder {
         sum === sums[group] ? [] : { group, sums: entries.leafSums(group) },
       )
     const seen = wantsHistory ? history.list() : []
-    const responder = this.evidence(request)
-    const evidence = responder && { ...responder, writes: this.firstWrites(sums) }
+    const evidence =
+      request >= WANTS_EVIDENCE ? { ...this.responder, writes: this.firstWrites(sums) } : undefined
     const { sources } = this.core
-    const copied = request >= WANTS_COPIED ? sources.copied() : undefined
+    const copied = request >= WANTS_COPIES ? sources.copied() : undefined
     const unfinished = copied && sources.unfinished()
-    const awaited = request >= WANTS_AWAITED ? sources.awaited() : undefined
+    const awaited = copied && sources.awaited()
     return {
       type: 'differences',
       request,
@@ -118,11 +117,9 @@ export class ReplicaResponder {
     )
   }
 
-  private evidence(request: number): Responder | undefined {
+  private get responder(): Responder {
     const { self, discardedUntil } = this.core.state
-    return request < WANTS_EVIDENCE
-      ? undefined
-      : { originId: self.id, discardedUntil: Math.floor(discardedUntil) }
+    return { originId: self.id, discardedUntil: Math.floor(discardedUntil) }
   }
 
   private missing(
@@ -136,8 +133,7 @@ export class ReplicaResponder {
     let isWhole = true
     const surplus: number[] = []
     const answer = (doneLeaves: number): MessageOf<'missing'> => {
-      const responder = this.evidence(request)
-      const evidence = responder && { ...responder, surplus }
+      const evidence = { ...this.responder, surplus }
       return { type: 'missing', request, doneLeaves, isWhole, writes, evidence }
     }
     for (const [doneLeaves, { leaf, digests }] of leaves.entries()) {

@@ -7,8 +7,7 @@ import type { Write } from './write.ts'
  * got. That time is the expiry horizon. The store publishes it by deleting this key, with the
  * horizon as the timestamp.
  *
- * The result is an ordinary tombstone, so earlier releases store and replicate it too. It lasts as
- * long as the evicted tombstones would have.
+ * The result is an ordinary tombstone, which lasts as long as the evicted tombstones would have.
  */
 export const HORIZON_KEY = '\0hearsay:expiry-horizon'
 

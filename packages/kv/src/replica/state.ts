@@ -241,9 +241,8 @@ export class ReplicaState {
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
-    // If this entry has expired, raise `discardedUntil` to its expiry time. The stored
-    // `discardedUntil` can be too low if release 0.6 wrote it. We rely on it to notice that the
-    // clock was ahead.
+    // If this entry has expired, raise `discardedUntil` to its expiry time. Some directories of
+    // format 2 have a `discardedUntil` that is too low, and it must reveal a clock that was ahead.
     else this.endValue(write)
   }
 
@@ -291,23 +290,6 @@ export class ReplicaState {
    */
   rewrite({ key, stamp, expiresAt, value }: Write, time: number): void {
     this.commit({ key, stamp: stampAfter(stamp, 0), isDelete: false, expiresAt, value }, time)
-  }
-
-  /**
-   * Makes a peer on 0.6 or earlier drop an outdated value that it has sent us.
-   *
-   * The write that replaced the value may have expired and been evicted here. We then have no
-   * tombstone to send, and the peer would keep the value for a day. So we create one: a write that
-   * has already expired, stamped just after the value.
-   */
-  expireAgain(write: Write, time: number): void {
-    const { key, keyBytes, stamp } = write
-    if (!this.retention.isBehindHorizon(write, time)) return
-    // The same message may have brought a later write of the key.
-    if (this.entries.get(key)?.isLaterThan(write) === true) return
-    if (!this.makeRoom(key, kvLimits.entryOverheadBytes + keyBytes, undefined, time)) return
-    const fields = { key, isDelete: false, expiresAt: Math.floor(time), value: undefined }
-    this.commit({ ...fields, stamp: stampAfter(stamp, 0) }, time)
   }
 
   drop(write: Write): void {

@@ -96,11 +96,6 @@ export class DiskStorage implements Storage, WatchedFiles {
     this.release = release
   }
 
-  get pending(): { writes: number; bytes: number } {
-    const bytes = this.waiting.reduce((sum, { batch }) => sum + bytesOf(batch), 0)
-    return { writes: this.waiting.length, bytes }
-  }
-
   readMeta(name: string): Uint8Array | undefined {
     return this.meta.get(name)
   }

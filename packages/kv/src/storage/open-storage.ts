@@ -33,9 +33,7 @@ import { freeBytes, roomText, roomToRepair } from './usage.ts'
  * (no permission, not a directory), `version` (a later hearsay wrote it), or `package` (classic-level is
  * not installed, or fails to load). Then the stored data has not changed.
  */
-export function openStorage(
-  directory: string,
-): Promise<Storage & { readonly pending: NonNullable<Storage['pending']> }> {
+export function openStorage(directory: string): Promise<Storage> {
   calls.check('openStorage', arguments)
   return openStorageWithProgress(directory)
 }
@@ -50,7 +48,7 @@ export async function openStorageWithProgress(
   directory: string,
   onProgress?: OnProgress,
   maxBytes = Number.POSITIVE_INFINITY,
-): Promise<Awaited<ReturnType<typeof openStorage>> & WatchedFiles> {
+): Promise<Storage & WatchedFiles> {
   const path = join(directory, 'entries')
   const entries = new CheckedEntries(onProgress)
   const release = await reserveDirectory(directory)

@@ -45,12 +45,6 @@ export interface Storage extends AsyncDisposable {
    */
   write(batch: StorageBatch): Promise<void>
 
-  /**
-   * @deprecated The number and size of the batches that wait to be written. Use
-   * `stats().waitingBytes` of the store.
-   */
-  readonly pending?: { readonly writes: number; readonly bytes: number } | undefined
-
   /** Writes the waiting batches, and releases the lock on the directory. May be called twice. */
   close(): Promise<void>
 }

@@ -10,7 +10,6 @@ import {
   IN_SECONDS,
   isInSeconds,
 } from '../checks.ts'
-import { deprecatedStats } from '../deprecated.ts'
 import { AckWaiters } from '../driver/ack-waiters.ts'
 import { ReplicaDriver } from '../driver/replica-driver.ts'
 import { KvError } from '../errors.ts'
@@ -38,7 +37,6 @@ import { attach } from './attachment.ts'
 import { BaseStore, type BatchEntry, type BatchResult, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
-import { UnreadableMembers } from './unreadable-members.ts'
 
 /** The options of `openNativeStore`. */
 export interface NativeStoreOptions extends Optional<KvSettings> {
@@ -165,7 +163,6 @@ export class NativeStore extends BaseStore implements KvStore {
   readonly driver: ReplicaDriver
   private readonly replica: Replica
   private readonly ackWaiters: AckWaiters
-  private unreadable: UnreadableMembers | undefined
   private detach: (() => Promise<void>) | undefined
 
   static {
@@ -183,10 +180,6 @@ export class NativeStore extends BaseStore implements KvStore {
       refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),
     })
     if (driver.damage !== undefined) this.listeners.warn('damaged', driver.damage)
-  }
-
-  get unreadableMembers(): readonly string[] | undefined {
-    return this.unreadable?.names
   }
 
   get(key: string): Entry | undefined {
@@ -249,7 +242,6 @@ export class NativeStore extends BaseStore implements KvStore {
     return {
       ...this.ownStats,
       ...counted,
-      ...deprecatedStats(counters, state.dropped),
       refused: { ...refused },
       keys: state.keyCount,
       bytes: state.bytes,
@@ -268,7 +260,6 @@ export class NativeStore extends BaseStore implements KvStore {
   }
 
   protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender> {
-    this.unreadable = new UnreadableMembers(list, (text) => this.listeners.warn('malformed', text))
     this.detach = await attach(this.driver, list, links, this.listeners)
     return {
       isRelayed: true,
@@ -286,7 +277,6 @@ export class NativeStore extends BaseStore implements KvStore {
   }
 
   protected async stop(): Promise<void> {
-    this.unreadable?.close()
     await this.detach?.()
     await this.driver.close()
     this.ackWaiters.close()

@@ -56,7 +56,7 @@ export function list<Value>({ write, read }: Field<Value>, minBytes = 1): Field<
   }
 }
 
-/** An optional field at the end of a message. Releases before 0.7 neither send nor expect it. */
+/** An optional field at the end of a message. */
 export function optional<Value>({ write, read }: Field<Value>): Field<Value | undefined> {
   return {
     write: (writer, value) => {

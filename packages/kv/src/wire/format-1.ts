@@ -1,5 +1,4 @@
-// Decoders for format 1, which the first release used for its records and messages. Nothing is
-// written in this format any more.
+// Decoders for storage format 1, which `driver/migration.ts` rewrites in the current format.
 import { ByteReader } from '@hearsay/memberlist/wire'
 import { kvLimits } from '../limits.ts'
 import type { OriginHistory } from '../replica/history.ts'
@@ -11,7 +10,6 @@ import { DELETE, EXPIRES, OriginTable, originId, readWrite, VALUE } from './writ
 /** The names of the meta records that only format 1 has. */
 export const FORMAT_1_META = ['self', 'vector'] as const
 
-const MESSAGE_START = [0xf5, 0x68, 0x6b, 0x76, 1]
 const MAX_RANGES = 4_096
 
 /**
@@ -51,16 +49,4 @@ export function decodeFormat1Vector(bytes: Uint8Array): OriginHistory[] | undefi
   if (reader.byte() !== 1) return undefined
   const origins = vector.read(reader)
   return reader.failed ? undefined : origins
-}
-
-/**
- * Returns the sender's name if this gossip message comes from a store of format 1, and otherwise
- * undefined.
- */
-export function format1Sender(bytes: Uint8Array): string | undefined {
-  if (!MESSAGE_START.every((byte, index) => bytes[index] === byte)) return undefined
-  // One byte with the type of the message comes before the name.
-  const reader = new ByteReader(bytes, MESSAGE_START.length + 1)
-  const sender = reader.text(kvLimits.nameBytes)
-  return reader.failed ? undefined : sender
 }

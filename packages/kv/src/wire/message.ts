@@ -23,10 +23,8 @@ const VERSION = 1
  * `evidence` in its answer.
  */
 export const WANTS_EVIDENCE = 2 ** 41
-/** Adding this to the number of a `compare` also asks for `copied`. Releases up to 0.10 ignore that. */
-export const WANTS_COPIED = 2 ** 42
-/** Adding this instead also asks for `awaited`. Release 0.11 takes it for `WANTS_COPIED`. */
-export const WANTS_AWAITED = 2 ** 43
+/** Adding this to the number of a `compare` also asks for `copied`, `unfinished` and `awaited`. */
+export const WANTS_COPIES = 2 ** 43
 
 const numbers = list(uint())
 
@@ -119,7 +117,7 @@ const bodies = {
      * `surplus` lists the digests that were in the request but match no write of the responder. It
      * covers only the first `doneLeaves` leaves of the request.
      */
-    evidence: optional(record({ ...responder, surplus: numbers })),
+    evidence: record({ ...responder, surplus: numbers }),
   }),
   /**
    * Tells a peer that some of the writes that it sent us are obsolete. We once had these writes,

@@ -1,13 +1,13 @@
 import { Buffer } from 'node:buffer'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { MemoryStorage } from '../../src/deprecated.ts'
 import { KvError } from '../../src/errors.ts'
 import {
   type GoExampleStoreOptions,
   openGoExampleStore,
 } from '../../src/go-example/go-example-store.ts'
 import type { KeyValueStore, KvEventMap } from '../../src/store.ts'
+import { MemoryStorage } from '../storage/memory-storage.ts'
 import { FakeList } from './fake-list.ts'
 
 async function open(options: GoExampleStoreOptions = {}): Promise<KeyValueStore> {

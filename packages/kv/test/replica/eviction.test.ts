@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { encodeMessage } from '../../src/wire/message.ts'
 import { canonicalBytes } from '../canonical.ts'
 import { World } from '../world.ts'
 
@@ -80,22 +79,4 @@ describe('Evicting expired keys from a full store', () => {
       expect(canonicalBytes(away)).toBe(canonicalBytes(survivor))
     },
   )
-})
-
-test("an outdated write from an older release does not remove the key's next value", () => {
-  const { world, nodes, churn } = cluster(2)
-  const [writer, reader] = nodes
-  const write = (text, ttlMs) => {
-    writer.write('key', Buffer.from(text), ttlMs)
-    return writer.replica.state.entries.get('key')
-  }
-  const outdated = write('first').withoutValue()
-  world.run(1_000)
-  write('short-lived', 100)
-  churn(reader)
-  expect(reader.replica.state.entries.get('key')).toBeUndefined()
-  reader.replica.peers.get(writer.name).isOlderRelease = true
-  const writes = [outdated, write('next')]
-  reader.receive(writer.name, encodeMessage({ type: 'push', writes, toConfirm: [] }))
-  expect(reader.read('key')).toBe('next')
 })

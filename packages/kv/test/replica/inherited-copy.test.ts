@@ -50,7 +50,7 @@ it('a source that restarts empty, and copies a half of its own keys, misses the 
   expect(new Copier('source').copy(halfCopy().donor).lost).toEqual(['source'])
 })
 
-it('an old loss at a donor that names no wait, as on 0.11, does not hold up a new member', () => {
+it('an old loss at a donor that names no wait does not hold up a new member', () => {
   const member = new Copier('member').copy(halfCopy().donor, { awaited: [] })
   expect(member.lost).toEqual([])
   expect(member.sources.unfinished()).toEqual(['source'])

@@ -37,17 +37,6 @@ function deleteWithout(world, away, writer, count) {
   expect(writer.replica.state.tombstones).toBe(0)
 }
 
-/** Removes the optional fields from the member's answers, as in release 0.6. */
-function answerAsOlderRelease(node) {
-  const send = node.send.bind(node)
-  node.send = (member, bytes, token) => {
-    const { message } = decodeMessage(bytes)
-    const older = { ...message }
-    for (const field of ['evidence', 'copied', 'unfinished', 'awaited']) older[field] = undefined
-    send(member, encodeMessage(older), token)
-  }
-}
-
 function restartEmpty(node) {
   node.crash()
   node.disk = new Disk()
@@ -70,10 +59,9 @@ const dropped = ({ events }) =>
   events.flatMap((each) => (each.type === 'dropped' ? each.writes : []))
 const warnings = ({ events }) => events.flatMap((each) => each.warning?.code ?? [])
 
-describe.each(['this release', 'an older release'])('With a peer that runs %s,', (release) => {
+describe('Between two members,', () => {
   function pair() {
     const { world, nodes } = cluster(2)
-    if (release !== 'this release') answerAsOlderRelease(nodes[1])
     return { world, nodes, member: nodes[0], peer: nodes[1] }
   }
 
@@ -108,7 +96,6 @@ describe.each(['this release', 'an older release'])('With a peer that runs %s,',
     (situation) => {
       const { world, nodes } = cluster(3)
       const [peer, away, successor] = nodes
-      if (release !== 'this release') answerAsOlderRelease(peer)
       if (situation === 'has a large value') peer.write('k0', Buffer.alloc(200_000))
       deleteWithout(world, [away, successor], peer, 50)
       restartEmpty(successor)
@@ -414,10 +401,9 @@ describe('When a peer lacks more keys than the missed deletions can explain, a r
   })
 })
 
-it('a replica drops no keys if a peer on an older release has sent only the first part of its list of deleted keys', () => {
+it('a replica drops no keys if a peer has sent only the first part of its list of deleted keys', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
-  answerAsOlderRelease(peer)
   deleteWithout(world, [member], peer, 1)
   loseKeys(peer, KEYS / 2)
   peer.replica.comparisons.begin = () => undefined
@@ -442,23 +428,6 @@ it('a deleted key stays deleted if a new member first receives its expired tombs
   witness.restart()
   world.run(70_000)
   expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
-})
-
-it('a peer on an older release drops its outdated value even if the newer value expired and was evicted while that peer was offline', () => {
-  const { world, nodes } = cluster(2)
-  const [member, peer] = nodes
-  answerAsOlderRelease(peer)
-  member.write('young', value)
-  world.run(500)
-  peer.crash()
-  member.replica.state.memory = { room: Infinity, tombstones: 0 }
-  member.replica.write(member.instant, 'young', value, { ttlMs: 100, acks: 0, isTraced: false })
-  world.run(2_000)
-  member.replica.state.memory = { room: Infinity, tombstones: Infinity }
-  peer.restart()
-  peer.replica.absence.settle = () => false
-  world.run(5_000)
-  expect(peer.read('young')).toBeUndefined()
 })
 
 it('in a cluster of two, a new write replaces an expired value even if the writer’s clock has been set back by 20 s', () => {
@@ -525,30 +494,27 @@ describe('No key is lost or has to be rewritten', () => {
     expectNoDoubt(nodes)
   })
 
-  it.each(['this', 'an older'])(
-    'when a new member is copying from a peer on %s release, and does not notice that the peer restarts with an empty disk',
-    { tags: 'slow' },
-    (release) => {
-      const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
-      const [healthy, source, newcomer] = nodes
-      if (release !== 'this') answerAsOlderRelease(source)
-      for (const node of [healthy, newcomer]) node.crash()
-      newcomer.disk.entries.clear()
-      newcomer.disk.meta.clear()
-      newcomer.restart()
-      while (newcomer.replica.state.keyCount === 0) world.run(1)
-      newcomer.replica.memberDown = () => undefined
-      source.crash()
-      source.disk.entries.clear()
-      source.disk.meta.clear()
-      source.restart()
-      world.run(3_000)
-      expect(newcomer.replica.state.keyCount).toBeLessThan(KEYS)
-      healthy.restart()
-      world.run(15_000)
-      expectNoDoubt(nodes)
-    },
-  )
+  it('when a new member is copying from a peer, and does not notice that the peer restarts with an empty disk', {
+    tags: 'slow',
+  }, () => {
+    const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
+    const [healthy, source, newcomer] = nodes
+    for (const node of [healthy, newcomer]) node.crash()
+    newcomer.disk.entries.clear()
+    newcomer.disk.meta.clear()
+    newcomer.restart()
+    while (newcomer.replica.state.keyCount === 0) world.run(1)
+    newcomer.replica.memberDown = () => undefined
+    source.crash()
+    source.disk.entries.clear()
+    source.disk.meta.clear()
+    source.restart()
+    world.run(3_000)
+    expect(newcomer.replica.state.keyCount).toBeLessThan(KEYS)
+    healthy.restart()
+    world.run(15_000)
+    expectNoDoubt(nodes)
+  })
 
   it('when a new member’s clock is ahead and is corrected while the member copies the store', () => {
     const { world, nodes } = cluster(2, 86_400_000, Buffer.alloc(2_000))

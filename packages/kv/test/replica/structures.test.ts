@@ -174,7 +174,7 @@ describe('Deadlines', () => {
   })
 })
 
-it('A write has the same hash tree leaf and digest as in release 0.1', () => {
+it('A write has the same hash tree leaf and digest as at every other member, whatever its release', () => {
   const { leaf, digest } = write('中文/key', 1_700_000_000_000)
   expect([leaf, digest]).toEqual([608, 72147456016046])
 })

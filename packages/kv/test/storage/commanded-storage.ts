@@ -1,6 +1,6 @@
-import { MemoryStorage } from '../../src/deprecated.ts'
 import { KvError } from '../../src/errors.ts'
 import type { Storage, StorageBatch } from '../../src/storage/storage.ts'
+import { MemoryStorage } from './memory-storage.ts'
 
 /** A storage whose disk does what the test says. */
 export class CommandedStorage implements Storage {

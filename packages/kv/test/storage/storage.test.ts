@@ -3,10 +3,10 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { MemoryStorage } from '../../src/deprecated.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { Storage } from '../../src/storage/storage.ts'
 import { batchOf, contents, forgetReservations, temporaryDirectory } from './contents.ts'
+import { MemoryStorage } from './memory-storage.ts'
 
 /** A storage, and how to have what the next process finds. */
 type Opened = { storage: Storage; reopen: () => Promise<Opened> }

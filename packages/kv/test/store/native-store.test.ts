@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { MemoryStorage } from '../../src/deprecated.ts'
 import { KvError } from '../../src/errors.ts'
 import { kvLimits } from '../../src/limits.ts'
 import type { KvWarning, Spread } from '../../src/store.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
+import { MemoryStorage } from '../storage/memory-storage.ts'
 import { StoreCluster } from './cluster.ts'
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)

@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer'
 import { expect, test } from 'vitest'
-import { MemoryStorage } from '../../src/deprecated.ts'
 import { ReplicaDriver } from '../../src/driver/replica-driver.ts'
 import { systemRuntime } from '../../src/driver/runtime.ts'
 import { defaultKvSettings } from '../../src/settings.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
+import { MemoryStorage } from '../storage/memory-storage.ts'
 
 test('A large store lets other work run while it fills its hash tree, and opens with all of it', {
   tags: 'slow',

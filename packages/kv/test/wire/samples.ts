@@ -92,7 +92,7 @@ export const message: fc.Arbitrary<KvMessage> = fc.oneof(
     doneLeaves: count,
     isWhole: fc.boolean(),
     writes,
-    evidence: orNone({ originId: id, discardedUntil: count, surplus: numbers }),
+    evidence: fc.record({ originId: id, discardedUntil: count, surplus: numbers }),
   }),
   fc.record({ type: fc.constant('deleted' as const), writes }),
 )

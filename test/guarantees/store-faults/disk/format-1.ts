@@ -6,7 +6,7 @@ import { DATA } from './disk.ts'
 /** The flags of format 1, by those of format 2: a delete, an expired write, a value, one that expires. */
 const OLD_FLAGS: Readonly<Record<number, number>> = { 1: 1, 2: 6, 4: 0, 6: 4 }
 
-/** Rewrites the data of the calling process as the first release would have stored it. */
+/** Rewrites the data of the calling process in format 1. */
 export async function rewriteInFormat1({ decodeMeta, openStorage }: Build): Promise<void> {
   const storage = await openStorage(DATA)
   const entries = []

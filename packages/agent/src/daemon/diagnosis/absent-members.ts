@@ -46,10 +46,9 @@ export class AbsentMembers {
   /**
    * Uses a peer's report to stop tracking members that are not really missing. For example, a
    * member may have left or been dismissed while this agent was down. Only a peer that has been
-   * running since we saved our member list can know that. Releases up to 0.9 report no uptime, so
-   * we assume that they have run long enough.
+   * running since we saved our member list can know that.
    */
-  learnFrom({ sees, uptimeMs = Number.POSITIVE_INFINITY }: Report): void {
+  learnFrom({ sees, uptimeMs = 0 }: Report): void {
     if (Date.now() - uptimeMs > this.savedAt) return
     for (const name of this.addresses.keys()) {
       if (!sees.some((each) => each.name === name && each.state !== 'left')) this.dismiss(name)

@@ -304,14 +304,6 @@ export const steps = {
     step('Find out what uses the memory: `cluster.stats().memory` shows each kind of data.'),
     step('Keep less of that data, or give the process a larger heap with --max-old-space-size.'),
   ],
-  storeVersion: (): Step[] => [
-    step(
-      'Stop writing, and save the keys of an old agent.',
-      'hearsay kv export saved-DATE.ndjson --http OLD_AGENT',
-    ),
-    step('Load them into a new agent.', 'hearsay kv import saved-DATE.ndjson --http NEW_AGENT'),
-    step('Upgrade all remaining agents. The new ones are ready when the last old one is gone.'),
-  ],
   storeWire: (): Step[] => [
     step('If this is the demo, stop it and start it like this.', 'npm start -- --kv go-example'),
     step(

@@ -53,7 +53,7 @@ export type Problem = z.infer<typeof problemSchema>
  * What one member reports about itself and the other members, for diagnosis. An application's
  * process fills in only some fields.
  *
- * Do not rename the fields, because earlier releases use them. Most times are sent as ages, because
+ * Do not rename the fields, because members on 0.14 use them. Most times are sent as ages, because
  * clocks may differ. The lists have maximum lengths, because the report comes from the network.
  */
 export const reportSchema = z.object({
@@ -119,10 +119,7 @@ export const reportSchema = z.object({
     })
     .optional()
     .catch(undefined),
-  /**
-   * The ids of the sender's gossip keys, beginning with the key that encrypts. Releases up to 0.12
-   * send none.
-   */
+  /** The ids of the sender's gossip keys, beginning with the key that encrypts. */
   keyIds: z
     .array(z.string().regex(/^[0-9a-f]{16}$/))
     .min(1)
@@ -132,8 +129,6 @@ export const reportSchema = z.object({
   /** Whether the sender has a gossip key, but sends or accepts unencrypted traffic. */
   allowsPlaintext: z.boolean().optional(),
   isCertificateExpired: z.boolean().optional(),
-  /** The members whose keys the sender cannot read, because they run hearsay's first release. */
-  unreadable: z.array(name).max(64).optional(),
   /** The members that write keys with the Go example's protocol, which the sender ignores. */
   goExampleWriters: z.array(name).max(maxGoExampleWriters).optional(),
   /** Processes that use the name of an existing member. */

@@ -121,7 +121,6 @@ export class Reporter implements Disposable {
       keyIds: list.keyring?.keys.map(keyId),
       allowsPlaintext: Boolean(list.keyring?.size && plaintextWarning(list.settings)),
       isCertificateExpired: list.internal.isCertificateExpired,
-      unreadable: store.unreadableMembers?.slice(0, 64),
       goExampleWriters: this.parts.goExampleWriters?.names,
       overloadMs: this.delay.overloadMs,
       ...(this.parts.isDataGone() && { isDataGone: true }),

@@ -24,7 +24,6 @@ export function selfReports(snapshot: Snapshot): VerdictJson[] {
     ...stuck(snapshot),
     ...clocks(snapshot),
     ...stores(snapshot),
-    ...unreadableStores(snapshot),
     ...goExampleWriters(snapshot),
     ...deleted(snapshot),
     ...copies(snapshot),
@@ -78,7 +77,7 @@ function withoutUdp(snapshot: Snapshot): VerdictJson[] {
   const about = {
     code: 'udp-blocked' as const,
     text: `${namesText(members)} ${members.length === 1 ? 'answers' : 'answer'} over TCP, but not over UDP.`,
-    why: 'A firewall or a full line drops the packets. Gossip uses TCP instead, which costs more connections. Go members and older releases cannot do that, and notice a crash late.',
+    why: 'A firewall or a full line drops the packets. Gossip uses TCP instead, which costs more connections. Go members cannot do that, and notice a crash late.',
     members,
     steps: steps.oneWay(first, infoOf(snapshot, first)),
   }
@@ -150,20 +149,6 @@ function stores(snapshot: Snapshot): VerdictJson[] {
               : steps.store(store.path, infoOf(snapshot, name)),
         }),
   )
-}
-
-function unreadableStores(snapshot: Snapshot): VerdictJson[] {
-  const lists = [...snapshot.reports.values()].map(({ unreadable = [] }) => unreadable)
-  const members = [...new Set(lists.flat())].sort()
-  if (members.length === 0) return []
-  const about = {
-    code: 'store-version' as const,
-    text: `The keys of ${namesText(members)} cannot be read by newer members.`,
-    why: 'The first release of hearsay replicates by another protocol. Without data directories, its keys are lost when its last agent stops.',
-    members,
-    steps: steps.storeVersion(),
-  }
-  return [verdict(snapshot, about, { agree: lists.filter((names) => names.length > 0).length })]
 }
 
 function goExampleWriters(snapshot: Snapshot): VerdictJson[] {

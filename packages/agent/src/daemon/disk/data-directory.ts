@@ -35,10 +35,9 @@ const maxKnownMembers = 256
  * The directory in which an agent persists its gossip keys, the members to rejoin, and the
  * key/value store.
  *
- * Only one process may use it at a time, so `open` takes a kernel lock. Releases up to 0.5 ignore
- * that lock, so the owner also writes its process id to `agent.pid`. After a crash, another program
- * may get the same id. The owner therefore writes its id and, on Linux, its start time to
- * `agent.started`. `agent.pid` holds the id alone, because operators pass its content to `kill`.
+ * Only one process may use it at a time, so `open` takes a kernel lock. The owner also writes its
+ * process id to `agent.pid`, for operators to pass to `kill`. After a crash, another program may get
+ * the same id. The owner therefore writes its id and, on Linux, its start time to `agent.started`.
  */
 export class DataDirectory {
   readonly keyringPath: string
@@ -181,10 +180,7 @@ export class DataDirectory {
     }
   }
 
-  /**
-   * Returns the name that this agent had when it saved the members. Releases up to 0.6 did not save
-   * it.
-   */
+  /** Returns the name that this agent had when it saved the members, if the file has it. */
   knownAs(): string | undefined {
     return this.read()?.name
   }
@@ -281,7 +277,7 @@ function startedPathIn(directory: string): string {
 function runningOwnerOf(directory: string): number | undefined {
   const numbersIn = (path: string): (number | undefined)[] =>
     (readIfThere(path)?.toString() ?? '').trim().split(/\s+/).map(Number)
-  // Releases up to 0.12 write the start time into `agent.pid`, and leave `agent.started` as it is.
+  // In the older format of `agent.pid`, the start time follows the id, and `agent.started` is stale.
   const [owner = Number.NaN, startInPidFile] = numbersIn(pidPathIn(directory))
   const [started, startTime] = numbersIn(startedPathIn(directory))
   const start = startInPidFile ?? (started === owner ? startTime : undefined)

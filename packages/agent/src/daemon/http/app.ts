@@ -10,7 +10,6 @@ import type { PageFiles } from './page/page-files.ts'
 import type { AgentServices } from './routes/agent-services.ts'
 import { backupRoutes } from './routes/backup-routes.ts'
 import { clusterRoutes } from './routes/cluster-routes.ts'
-import { deprecatedRoutes } from './routes/deprecated.ts'
 import { exampleRoutes } from './routes/example-routes.ts'
 import { kvRoutes, withoutStore } from './routes/kv-routes.ts'
 import { memberRoutes } from './routes/member-routes.ts'
@@ -61,7 +60,6 @@ export class App {
       ...(hasStore ? storeRoutes : withoutStore(storeRoutes)),
       ...viewRoutes(agent),
       ...operatorRoutes(agent, report, hasToken),
-      ...deprecatedRoutes(agent.list),
     ]
     const document = openApiDocument(routes, hasToken)
     this.parts = parts

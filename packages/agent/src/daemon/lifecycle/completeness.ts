@@ -65,7 +65,6 @@ export class Completeness implements Disposable {
     const { copy, loss, store } = this
     const { peers, refused } = store.stats()
     if (refused.full > this.refusals) return 'full'
-    if (store.unreadableMembers?.length) return 'unreadable'
     if (loss !== 'none') return loss === 'damaged' ? 'damaged' : 'full'
     if (copy.phase === 'interrupted') return 'interrupted'
     const isSurvivor = this.wasLast && peers === 0

@@ -1,7 +1,7 @@
 // Why an agent may lack keys, and what to tell its operator.
 import { namesText } from '../../output/names-text.ts'
 
-export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'interrupted' | 'unreadable'
+export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'interrupted'
 
 export interface MissingPeers {
   /**
@@ -21,7 +21,6 @@ const reasons: Record<Lack, string> = {
   damaged: 'its files were damaged',
   full: 'its store had no room for some keys',
   interrupted: 'it has not copied the keys of a member that went away',
-  unreadable: 'it cannot read the keys of some members',
 }
 
 export function lostSourceRemedy(names: readonly string[]): string {

@@ -4,7 +4,6 @@ import type { MemberlistEvent } from '@hearsay/memberlist'
 import { isVisitor } from 'hearsay/internal'
 import type { ReadinessReason } from '../../contract/schemas.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
-import { isSerf } from '../network/serf.ts'
 import { FirstCopy } from './first-copy.ts'
 import { JoinRefusal } from './join-refusal.ts'
 
@@ -12,15 +11,6 @@ export const dataGone =
   'The data directory was deleted or has lost files, so this member loses its keys and values when it ends. ' +
   'If no other member has them, save them first with `hearsay kv export`. ' +
   'Then restart it, and import them or let it copy them from the other members.'
-
-/**
- * How long a joining agent may stay unready to find out whether any member runs hearsay's first
- * release. We cannot read the keys of such an old agent. It looks like a Go program until its store
- * sends us a greeting message.
- * - `newName`: applies if our name is new to the cluster. Old agents greet us three times in 1.5 s.
- * - `knownName`: applies otherwise. Old agents may miss our restart, and then greet only every 5 s.
- */
-const greetingMs = { newName: 1_500, knownName: 6_000 }
 
 const storeWithoutDescriptors =
   'The key/value store takes no writes, because this process has no free file descriptor. ' +
@@ -39,10 +29,6 @@ const texts = {
     'The key/value store takes no writes, because the disk of the data directory refuses them. ' +
     "The agent's log says why. Free some space or repair the disk, and writes resume automatically.",
   'data-gone': () => dataGone,
-  'store-version': (count: number) =>
-    `The first release of hearsay runs on ${count} of the other members, and this one cannot read their keys. ` +
-    'Copy the keys with `hearsay kv export` from an old agent and `hearsay kv import` into this one, ' +
-    'then upgrade all the others. With data directories, stop all agents and start the new version.',
   'store-behind': (count: number) =>
     `The key/value store has not yet caught up with ${count} other members. ` +
     'Wait; if it lasts, check that this member reaches them by TCP, also at their gossip port + 1000.',
@@ -92,8 +78,6 @@ export class Readiness {
    * cut off. It is also reset when a member appears while `firstCopy` is still in progress.
    */
   private hasCaughtUp = false
-  /** When the first other member appeared while this agent was joining. */
-  private joinedAt: number | undefined
 
   constructor(list: AgentMemberlist, store: KeyValueStore) {
     this.list = list
@@ -122,11 +106,9 @@ export class Readiness {
     const add = (code: keyof typeof texts, count = 0) =>
       reasons.push({ code, text: texts[code](count) })
     if (this.isLeaving || this.isAboutToLeave) add('leaving')
-    const unreadable = this.store.unreadableMembers?.length ?? 0
     const refusal = this.joinRefusal.state
-    if (unreadable > 0) add('store-version', unreadable)
-    else if (refusal.is === 'refused') reasons.push({ code: 'wrong-key', text: refusal.text })
-    else if (this.awaitsGreetings || this.awaitsMembers) add('joining')
+    if (refusal.is === 'refused') reasons.push({ code: 'wrong-key', text: refusal.text })
+    else if (this.awaitsMembers) add('joining')
     if (this.list.nameTakenBy !== undefined) add('name-conflict')
     if (this.isCutOff && !this.keepsServing) add('cut-off')
     if (this.isDataGone) add('data-gone')
@@ -141,19 +123,6 @@ export class Readiness {
   private get awaitsMembers(): boolean {
     if (this.joinRefusal.state.is === 'checking') return true
     return this.firstCopy.expectsCallers || (this.isJoining && this.isAlone && !this.hasCaughtUp)
-  }
-
-  private get awaitsGreetings(): boolean {
-    if (this.joinedAt === undefined || this.store.unreadableMembers === undefined) return false
-    const waitedMs = performance.now() - this.joinedAt
-    if (waitedMs >= greetingMs.knownName) return false
-    // The longer wait (`knownName`) is needed only if the cluster remembers an earlier process with
-    // our name. We would have had to refute the gossip about that process. So if we have refuted
-    // nothing, our name is new.
-    if (waitedMs >= greetingMs.newName && this.list.stats().protocol.refutations === 0) return false
-    return this.list.members.some(
-      (member) => !member.local && member.speaks === undefined && !isSerf(member),
-    )
   }
 
   private get isAlone(): boolean {
@@ -192,8 +161,6 @@ export class Readiness {
       this.hasCaughtUp = false
       this.firstCopy.update()
     }
-    if (event.type === 'join' && !event.member.local && (this.isJoining || this.isSeeking))
-      this.joinedAt ??= performance.now()
     switch (event.type) {
       case 'fail':
         if (isVisitor(event.member.name)) return

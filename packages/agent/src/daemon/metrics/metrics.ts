@@ -6,7 +6,6 @@ import { printable } from '../../output/printable.ts'
 import { version } from '../../version.ts'
 import type { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
-import { deprecatedMetrics } from './deprecated.ts'
 import { addProcessMetrics } from './process-metrics.ts'
 
 type Stats = ReturnType<AgentMemberlist['stats']>
@@ -121,7 +120,7 @@ export class Metrics {
     for (const [name, [help, value]] of Object.entries(ofMember)) {
       this.add(name, help, [], () => [[{}, value(agent.stats())]])
     }
-    for (const [name, [help, value]] of Object.entries({ ...ofStore, ...deprecatedMetrics })) {
+    for (const [name, [help, value]] of Object.entries(ofStore)) {
       this.add(name, help, [], () => [[{}, value(store.stats())]])
     }
     this.addNamedByGo(() => agent.stats())
