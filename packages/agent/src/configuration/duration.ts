@@ -1,3 +1,4 @@
+import { durationText } from '@hearsay/input/duration'
 import { Refusal } from './refusal.ts'
 
 const units: Readonly<Record<string, number>> = {
@@ -25,12 +26,4 @@ export function readDuration(minMs: number, maxMs: number): (text: string) => nu
 
 export function withUnit(number: string): string {
   return `a time with its unit: write ${number}s for seconds or ${number}ms for milliseconds`
-}
-
-export function durationText(milliseconds: number): string {
-  for (const unit of ['d', 'h', 'm', 's'] as const) {
-    const size = units[unit] ?? 1
-    if (milliseconds >= size && milliseconds % size === 0) return `${milliseconds / size}${unit}`
-  }
-  return `${milliseconds}ms`
 }

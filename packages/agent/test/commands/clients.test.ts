@@ -53,7 +53,7 @@ describe('hearsay members', () => {
     const { stdout } = await askOnTerminal(['members'])
     const [heading = '', ...lines] = stdout.trimEnd().split('\n')
     expect(heading).toMatch(/^NAME +STATE +ADDRESS +FOR +ROUND TRIP +META$/)
-    expect(lines[0]).toMatch(/^bob +✗ failed +10\.0\.0\.2:7946 +\d+ d$/)
+    expect(lines[0]).toMatch(/^bob +✗ failed +10\.0\.0\.2:7946 +\d+ d( \d+ h)?$/)
     expect(lines[1]).toMatch(/^evil\\x1b\[2J +● alive .*base64 AA==$/)
     expect(lines[2]).toMatch(/^self \(this agent\)/)
   })

@@ -107,7 +107,7 @@ describe('hearsay doctor', () => {
     const { askOnTerminal, environment } = await withCrashed()
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(1)
-    expect(stdout).toMatch(/^✗ bob crashed\. \(for \d+ d\)\n/)
+    expect(stdout).toMatch(/^✗ bob crashed\. \(for \d+ d( \d+ h)?\)\n/)
     expect(stdout).toContain(`     $ hearsay forget bob --http ${environment.HEARSAY_HTTP}\n`)
   })
 

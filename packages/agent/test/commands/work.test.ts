@@ -15,7 +15,7 @@ test('the commands locks, objects, jobs and topics print tables on a terminal, w
   const { askOnTerminal } = await listening()
   const table = async (...words: string[]) => cellsOf((await askOnTerminal(words)).stdout).slice(1)
   expect(await table('locks')).toEqual([
-    [expect.stringMatching(/^invoice:\\.*\[2J7$/), 'web-1', '3 min', '2', String(2n ** 60n)],
+    [expect.stringMatching(/^invoice:\\.*\[2J7$/), 'web-1', '3 min 5 s', '2', String(2n ** 60n)],
     ['import', 'unknown', '1'],
   ])
   expect(await table('objects', 'chat')).toEqual([

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { readAddress, readJoinAddress } from '../../src/configuration/address.ts'
 import { readMetadata } from '../../src/configuration/agent-flags.ts'
 import { readBaseUrl } from '../../src/configuration/common-flags.ts'
-import { durationText, readDuration } from '../../src/configuration/duration.ts'
+import { readDuration } from '../../src/configuration/duration.ts'
 import { keyId, readKey } from '../../src/configuration/key.ts'
 import { Refusal } from '../../src/configuration/refusal.ts'
 
@@ -90,22 +90,12 @@ describe('A duration', () => {
   test.each(['', 's', '5 s', '-1s', '9ms', '3600001ms', '1d', '1e3'])(
     'is rejected if it is written as "%s"',
     (text) => {
-      expect(() => read(text)).toThrow('a time from 10ms to 1h')
+      expect(() => read(text)).toThrow('a time from 10 ms to 1 h')
     },
   )
 
   test.each(['60', '0', '1.5'])('such as "%s" is rejected with a hint to add a unit', (text) => {
     expect(() => read(text)).toThrow(`write ${text}s for seconds or ${text}ms for milliseconds`)
-  })
-
-  test('is formatted in the largest unit that gives a whole number', () => {
-    expect([1, 1_500, 60_000, 90_000, 7_200_000].map(durationText)).toEqual([
-      '1ms',
-      '1500ms',
-      '1m',
-      '90s',
-      '2h',
-    ])
   })
 })
 

@@ -1,6 +1,5 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { ageText } from '../../src/output/age.ts'
 import { choosePaint, painted, plain } from '../../src/output/color.ts'
 import {
   fit,
@@ -127,20 +126,6 @@ describe('Colour', () => {
     expect(choosePaint('always', false, { NO_COLOR: '1' })).toBe(painted)
     expect(choosePaint('never', true, {})).toBe(plain)
   })
-})
-
-test('An age is formatted with at most two units', () => {
-  const ages = [-5, 0, 119_000, 120_000, 3_599_000, 3_600_000, 9_000_000, 200_000_000]
-  expect(ages.map(ageText)).toEqual([
-    '0 s',
-    '0 s',
-    '119 s',
-    '2 min',
-    '59 min',
-    '1 h',
-    '2 h 30 min',
-    '2 d',
-  ])
 })
 
 test('A table that has to shorten similar names keeps the part that distinguishes them', () => {

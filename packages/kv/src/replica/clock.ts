@@ -1,3 +1,4 @@
+import { durationText } from '@hearsay/input/duration'
 import type { Instant } from './effects.ts'
 
 /**
@@ -114,7 +115,7 @@ export class Clock {
   complaint(at: Instant): string | undefined {
     const errorMs = this.errorMs(at)
     if (errorMs === 0) return undefined
-    const apart = `${formatDuration(Math.abs(errorMs))} ${errorMs > 0 ? 'ahead of' : 'behind'}`
+    const apart = `${durationText(Math.abs(errorMs))} ${errorMs > 0 ? 'ahead of' : 'behind'}`
     if (this.others.length === 1) {
       return (
         `This machine's clock is ${apart} that of the only other member. One of the two is wrong. ` +
@@ -126,13 +127,4 @@ export class Clock {
       'Until then the store uses their time.'
     )
   }
-}
-
-function formatDuration(ms: number): string {
-  const seconds = Math.round(ms / 1_000)
-  if (seconds < 120) return `${seconds} s`
-  if (seconds < 7_200) return `${Math.round(seconds / 60)} min`
-  return seconds < 172_800
-    ? `${Math.round(seconds / 3_600)} h`
-    : `${Math.round(seconds / 86_400)} days`
 }

@@ -122,8 +122,8 @@ describe('Two members whose clocks differ', () => {
     const { world, nodes } = cluster(2)
     nodes[0].clockOffsetMs = -90 * SECOND
     world.run(20 * SECOND)
-    expect(warningsOf(nodes[0])[0]).toContain('90 s behind that of the only other member')
-    expect(warningsOf(nodes[1])[0]).toContain('90 s ahead of that of the only other member')
+    expect(warningsOf(nodes[0])[0]).toContain('1 min 30 s behind that of the only other member')
+    expect(warningsOf(nodes[1])[0]).toContain('1 min 30 s ahead of that of the only other member')
   })
 
   it('do not permanently lose a key when the member whose clock is ahead expires it early', () => {

@@ -1,3 +1,5 @@
+import { durationText } from '@hearsay/input/duration'
+
 /** The unit of a figure. */
 export type Unit = 'ms' | 'count' | 'per-second' | 'bytes-per-second' | 'share'
 
@@ -157,7 +159,7 @@ export function valueText(value: number, unit: Unit): string {
   if (!Number.isFinite(value)) return value > 0 ? '∞' : value < 0 ? '-∞' : '?'
   switch (unit) {
     case 'ms':
-      return Math.abs(value) < 1_000 ? `${digits(value)} ms` : `${digits(value / 1_000)} s`
+      return durationText(value)
     case 'share':
       return `${digits(value * 100)} %`
     case 'bytes-per-second':

@@ -8,10 +8,10 @@ import { simulate } from '../../src/simulate.ts'
 describe('valueText', () => {
   test.each([
     [0, 'ms', '0 ms'],
-    [0.1234, 'ms', '0.123 ms'],
+    [0.1234, 'ms', '0.12 ms'],
     [12.34, 'ms', '12.3 ms'],
     [1_582, 'ms', '1.58 s'],
-    [97_000, 'ms', '97 s'],
+    [97_000, 'ms', '1 min 37 s'],
     [0.055, 'share', '5.50 %'],
     [540, 'bytes-per-second', '540 B/s'],
     [7_360, 'bytes-per-second', '7.36 kB/s'],

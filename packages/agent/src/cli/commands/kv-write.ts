@@ -1,6 +1,6 @@
 import { kvLimits } from '@hearsay/kv'
 import { byteSizeText } from '../../configuration/byte-size.ts'
-import { durationText, readDuration } from '../../configuration/duration.ts'
+import { readDuration } from '../../configuration/duration.ts'
 import { single, toggle, type Values, wholeNumber } from '../../configuration/flag.ts'
 import { type KvWrittenJson, kvWrittenSchema } from '../../contract/kv-schemas.ts'
 import { usageFailure } from '../../failure.ts'
@@ -51,7 +51,7 @@ export const kvPut = clientCommand({
   run: async (invocation) => {
     const { client, output, io, values } = invocation
     const [key = '', operand] = invocation.operands
-    const ttl = values.ttl && durationText(values.ttl)
+    const ttl = values.ttl && `${values.ttl}ms`
     const path = keyPath(key, { ...acksQuery(values), ttl })
     const value = await readValue(operand, invocation)
     if (values.ifAbsent && values.ifVersion !== undefined) {
@@ -133,7 +133,7 @@ function condition({ ifVersion }: Values<typeof deleteFlags>): Record<string, st
 }
 
 function acksQuery({ acks, acksTimeout }: Values<typeof deleteFlags>) {
-  return { acks, timeout: acksTimeout && durationText(acksTimeout) }
+  return { acks, timeout: acksTimeout && `${acksTimeout}ms` }
 }
 
 function printWritten(output: Output, answer: KvWrittenJson, what: string): void {

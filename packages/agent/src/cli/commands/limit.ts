@@ -1,5 +1,5 @@
+import { durationText } from '@hearsay/input/duration'
 import { type LimitJson, limitSchema } from '../../contract/work-schemas.ts'
-import { spanText } from '../../output/age.ts'
 import { printable } from '../../output/printable.ts'
 import { namePath } from '../client/api-client.ts'
 import { askPath, type ClusterInvocation, clusterCommand, noteSilent } from './cluster-command.ts'
@@ -33,9 +33,9 @@ export const limitGet = clusterCommand({
     const { allowed, key, resetAfterMs, retryAfterMs } = state
     const consequence =
       allowed === false
-        ? ` It is refused for another ${spanText(retryAfterMs)}.`
+        ? ` It is refused for another ${durationText(retryAfterMs)}.`
         : resetAfterMs > 0
-          ? ` Its count resets in ${spanText(resetAfterMs)}.`
+          ? ` Its count resets in ${durationText(resetAfterMs)}.`
           : ''
     noteSilent(invocation.output, silent, 'its count may be higher.')
     invocation.output.answer(state, [

@@ -1,7 +1,7 @@
 import { addAbortSignal } from 'node:stream'
 import { parseJsonInput } from '@hearsay/input'
 import { kvLimits } from '@hearsay/kv'
-import { durationText, readDuration } from '../../configuration/duration.ts'
+import { readDuration } from '../../configuration/duration.ts'
 import { single } from '../../configuration/flag.ts'
 import {
   mapChangeSchema,
@@ -72,7 +72,7 @@ export const mapSet = clusterCommand({
   },
   run: async (invocation, text) => {
     const { client, output, values } = invocation
-    const call = keyCall(invocation, { ttl: values.ttl && durationText(values.ttl) })
+    const call = keyCall(invocation, { ttl: values.ttl && `${values.ttl}ms` })
     const { otherMaps, ...change } = await client.call(
       { ...call, method: 'PUT', bytes: Buffer.from(text) },
       mapChangeSchema.loose(),

@@ -1,6 +1,6 @@
+import { durationText } from '@hearsay/input/duration'
 import { namedScenarios } from '@hearsay/simulator'
 import { commonFlags } from '../../configuration/common-flags.ts'
-import { durationText } from '../../configuration/duration.ts'
 import { type ExitCode, exitCodes } from '../../failure.ts'
 import { ProgressLine } from '../../output/progress.ts'
 import { repeatable } from '../sim/command-line.ts'

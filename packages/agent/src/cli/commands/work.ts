@@ -1,5 +1,5 @@
+import { durationText } from '@hearsay/input/duration'
 import { type OverviewJson, overviewSchema, topicRatesSchema } from '../../contract/work-schemas.ts'
-import { spanText } from '../../output/age.ts'
 import type { Hue } from '../../output/color.ts'
 import type { Output } from '../../output/output.ts'
 import type { Cell } from '../../output/table.ts'
@@ -71,7 +71,7 @@ export const locks = clusterCommand({
     listOr(invocation.output, absence('No such lock is held.', silent), locks, headings, (lock) => [
       lock.name,
       lock.holder ?? { text: 'unknown', hue: 'dim' },
-      lock.holder === null ? '' : spanText(lock.heldMs),
+      lock.holder === null ? '' : durationText(lock.heldMs),
       { text: String(lock.waiting), hue: lock.waiting > 0 ? 'yellow' : 'dim' },
       lock.token ?? '',
     ])
@@ -111,7 +111,7 @@ export const objects = clusterCommand({
         object.id,
         object.member,
         object.stuck ? { text: '✗ stuck', hue: 'red' } : object.runningMs > 0 ? 'busy' : 'idle',
-        object.runningMs > 0 ? spanText(object.runningMs) : '',
+        object.runningMs > 0 ? durationText(object.runningMs) : '',
         String(object.queued),
       ],
     )
@@ -160,7 +160,7 @@ export const jobs = clusterCommand({
     output.list(singletons, headings, ({ name, holder, heldMs, failedStarts }) => [
       name,
       holder ?? { text: 'nowhere', hue: 'yellow' },
-      heldMs > 0 ? spanText(heldMs) : '',
+      heldMs > 0 ? durationText(heldMs) : '',
       failedStarts > 0 ? { text: `✗ ${failedStarts} in a row`, hue: 'red' } : '',
     ])
   },
@@ -183,7 +183,7 @@ function printJobs(output: Output, jobs: readonly Job[], isDetailed: boolean): v
         name,
         run.scheduledAt.slice(0, 19).replace('T', ' '),
         { text: `${mark} ${run.outcome}`, hue },
-        run.durationMs === null ? '' : spanText(run.durationMs),
+        run.durationMs === null ? '' : durationText(run.durationMs),
         run.member,
         earlier.join(''),
       ]

@@ -1,6 +1,6 @@
+import { ageText } from '@hearsay/input/duration'
 import { addressText } from '../../configuration/address.ts'
 import type { MemberJson } from '../../contract/schemas.ts'
-import { ageText } from '../../output/age.ts'
 import { type Paint, stateCell } from '../../output/color.ts'
 import { fit } from '../../output/printable.ts'
 import { type Cell, tableLines } from '../../output/table.ts'

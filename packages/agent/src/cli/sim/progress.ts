@@ -1,4 +1,4 @@
-import { ageText } from '../../output/age.ts'
+import { ageText } from '@hearsay/input/duration'
 
 const cells = 24
 

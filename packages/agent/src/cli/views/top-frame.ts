@@ -1,7 +1,7 @@
+import { ageText } from '@hearsay/input/duration'
 import { addressText } from '../../configuration/address.ts'
 import type { ViewJson } from '../../contract/diagnosis-schemas.ts'
 import type { MemberJson } from '../../contract/schemas.ts'
-import { ageText } from '../../output/age.ts'
 import { type Paint, stateCell } from '../../output/color.ts'
 import { heightOf, linesWithin } from '../../output/screen.ts'
 import { type Cell, tableLines } from '../../output/table.ts'

@@ -1,5 +1,5 @@
+import { ageText } from '@hearsay/input/duration'
 import type { VerdictJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
-import { ageText } from '../../output/age.ts'
 import type { Paint } from '../../output/color.ts'
 import { printable, textWidth, wrapped } from '../../output/printable.ts'
 

@@ -1,6 +1,6 @@
+import { ageText } from '@hearsay/input/duration'
 import { lacksDescriptors } from '@hearsay/kv/internal'
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
-import { ageText } from '../../output/age.ts'
 import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
 import { mismatchVerdicts } from './mismatch-verdicts.ts'

@@ -1,6 +1,6 @@
+import { ageText } from '@hearsay/input/duration'
 import type { JobOverview, Overview, SingletonOverview } from 'hearsay'
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
-import { ageText } from '../../output/age.ts'
 import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
 import { infoOf, type Snapshot, verdict } from './snapshot.ts'
