@@ -2,9 +2,9 @@
 
 import { Queue } from '@hearsay/memberlist/internal'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Link } from '../../../packages/memberlist/src/links/link.ts'
 import { Links } from '../../../packages/memberlist/src/links/links.ts'
 import { Log } from '../../../packages/memberlist/src/links/topics/log.ts'
+import { Publisher } from '../../../packages/memberlist/src/links/topics/publisher.ts'
 import { Joining } from '../../../packages/toolkit/src/node/lifecycle/joining.ts'
 import { Inbox } from '../../../packages/toolkit/src/node/messages/inbox.ts'
 import { Outbox } from '../../../packages/toolkit/src/node/messages/outbox.ts'
@@ -132,7 +132,11 @@ describe('the pub/sub checker reports a violation when', () => {
   })
 
   it('a new subscription gets older messages after newer ones', async () => {
-    vi.spyOn(Link.prototype, 'keepsOrder', 'get').mockReturnValue(false)
+    changeArguments(Publisher.prototype, 'subscribe', (now, link, announcement) => [
+      now,
+      Object.assign(link, { lastSerial: 0 }),
+      announcement,
+    ])
     await expectBroken('order', 'churn')
   })
 

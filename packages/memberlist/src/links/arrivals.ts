@@ -3,7 +3,7 @@ import type { LinkLimits } from './limits.ts'
 
 /**
  * Notices that the bytes of an incomplete frame keep arriving. A frame can take many seconds if the
- * line has suddenly become slow, or if the peer runs a release that does not adapt to the line.
+ * line has suddenly become slow.
  *
  * The pipe is polled, because TLS reports nothing until a whole record has arrived.
  */

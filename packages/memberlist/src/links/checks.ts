@@ -6,9 +6,7 @@ import type { Publication } from './topics/topic.ts'
 
 // A peer closes the link when a frame exceeds its limits, so we check each limit before sending.
 
-/**
- * The maximum size of the type, numbers and lengths in a request or response frame of version 1.
- */
+/** The room that a frame keeps for the type, numbers and lengths of a request or response. */
 export const HEAD_BYTES = 20
 
 /** @throws MemberlistError ERR_TOO_LARGE */

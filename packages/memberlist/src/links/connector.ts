@@ -4,9 +4,7 @@ import type { Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 import { Connection, type DialAttempt, Link, Peer } from './link.ts'
 
-/**
- * The highest version of the link protocol that we support. A link uses the highest common version.
- */
+/** The version of the link protocol. A peer offers its highest, and we refuse any lower one. */
 const VERSION = 6
 /**
  * If two members dial each other at once, the member with the smaller name has priority. It loses
@@ -33,8 +31,6 @@ export interface ConnectorOptions {
   /** Returns a random number from 0 up to, but not including, 1. */
   readonly random: () => number
   readonly limits: LinkLimits
-  /** The highest protocol version to use. Tests set it to imitate an earlier release. */
-  readonly version?: number
 }
 
 /** The callbacks through which the connector calls `Links`, which owns it. */
@@ -63,6 +59,8 @@ export interface ConnectorHooks {
    * stalls.
    */
   stalling(peer: Peer): void
+  /** Reports, once for each process, a peer whose version of the link protocol is too old. */
+  outdated(peer: Peer): void
 }
 
 /**
@@ -173,8 +171,8 @@ export class Connector {
     }
     attempt.connection = connection
     connection.peer = peer
-    const { name, instanceId, version = VERSION } = this.options
-    connection.send({ type: 'hello', from: name, to: peer.name, instanceId, version })
+    const { name, instanceId } = this.options
+    connection.send({ type: 'hello', from: name, to: peer.name, instanceId, version: VERSION })
     return connection
   }
 
@@ -199,8 +197,8 @@ export class Connector {
     }
     if (peer === undefined) return false
     if (frame.type === 'welcome' && peer.attempt?.connection === connection) {
+      if (!this.checkVersion(peer, frame)) return false
       connection.instanceId = frame.instanceId
-      connection.version = frame.version
       if (peer.link?.instanceId === frame.instanceId) {
         // A link that has not answered since it was idle has most likely been dropped.
         const { allowanceMs, unprovenAfter } = peer.link
@@ -313,12 +311,13 @@ export class Connector {
   }
 
   private welcome(now: number, connection: Connection, hello: FrameOf<'hello'>): boolean {
-    const { name, instanceId, version = VERSION } = this.options
+    const { name, instanceId } = this.options
     // Refuse the `hello` if it is addressed to another member, if it comes from ourselves, or if we
     // are leaving.
     if (hello.to !== name || hello.from === name || this.isLeaving) return false
     const peer = this.peer(hello.from)
     peer.notedAt = now
+    if (!this.checkVersion(peer, hello)) return false
     const { attempt, link } = peer
     // Our dial has won, but the peer does not know that yet. Its own dial would replace the link,
     // and lose the requests that we have written to it.
@@ -336,9 +335,16 @@ export class Connector {
     }
     connection.peer = peer
     connection.instanceId = hello.instanceId
-    connection.version = Math.min(version, hello.version)
-    connection.send({ type: 'welcome', instanceId, version: connection.version })
+    connection.send({ type: 'welcome', instanceId, version: VERSION })
     return true
+  }
+
+  /** Returns whether the peer's process can have a link with us, and reports it if not. */
+  private checkVersion(peer: Peer, { instanceId, version }: FrameOf<'hello' | 'welcome'>): boolean {
+    const isReported = peer.outdatedInstanceId === instanceId
+    peer.outdatedInstanceId = version < VERSION ? instanceId : undefined
+    if (version < VERSION && !isReported) this.hooks.outdated(peer)
+    return version >= VERSION
   }
 
   /**

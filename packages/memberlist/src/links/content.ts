@@ -25,7 +25,7 @@ export const JSON_ARRAY = 0
 export const PARSED = -1
 export const NO_BYTES = new Uint8Array(0)
 
-/** Converts a payload to bytes, for peers before version 3 and for applications that read bytes. */
+/** Converts a payload to bytes, for applications that read bytes. */
 export function toBytes({ form, data, value }: OutgoingContent & Pick<Content, 'value'>): Bytes {
   if (form === PARSED) return { form: JSON_ARRAY, data: Buffer.from(arrayText(value)) }
   return typeof data === 'string'

@@ -7,9 +7,8 @@ import {
   REQUESTS_TYPE,
   RESPONSES_TYPE,
   type ReceivedResponse,
-  readOutcome,
 } from './requests/codec.ts'
-import { type Request, responseOutcomes } from './requests/types.ts'
+import type { Request } from './requests/types.ts'
 import { decodeRuns, RUNS_TYPE, type Run } from './topics/codec.ts'
 
 // The frames that a link carries, and their encoding:
@@ -62,22 +61,18 @@ interface Bodies {
      */
     ageMs: number | undefined
   }
+  /** Asks the peer's links for a sign of life, which is `probed`. */
+  probe: object
+  probed: object
   /**
-   * Up to version 2, each run (a batch of one topic's messages), request and response has its own
-   * frame. Liveness probes use single request and response frames in every version.
-   */
-  run: Run
-  request: Request
-  response: ReceivedResponse
-  /**
-   * From version 3 on, one frame carries many message batches (`runs`), requests or responses.
-   * `encodeFrame` does not handle these three types, which have their own encoders.
+   * One frame carries many message batches (`runs`), requests or responses. `encodeFrame` does not
+   * handle these three types, which have their own encoders.
    */
   runs: { runs: readonly Run[] }
   requests: { requests: readonly Request[] }
   responses: { responses: readonly ReceivedResponse[] }
   cancel: { id: number }
-  /** A one-way message in the application's own encoding. From version 4 on. */
+  /** A one-way message in the application's own encoding. */
   direct: { data: Uint8Array }
   /** A piece of a large frame. */
   part: {
@@ -101,25 +96,22 @@ interface Bodies {
   ping: object
   /**
    * Asks the peer to answer at once with `reached`, which confirms all earlier frames. `isSlow` says
-   * that the sender's data is waiting for a slow line. Both are sent from version 6 on.
+   * that the sender's data is waiting for a slow line.
    */
   checkpoint: { isSlow: boolean }
   reached: object
   /**
    * Sent when a link opens, and whenever it stops being idle. `number` is new each time. `seen` is
-   * the number of the last such frame from the recipient's process, on any link, or else 0. From
-   * version 6 on.
+   * the number of the last such frame from the recipient's process, on any link, or else 0.
    */
   resume: { number: number; seen: number }
-  /**
-   * Whether the sender's application is behind in handling received messages. From version 2 on.
-   */
+  /** Whether the sender's application is behind in handling received messages. */
   backlog: { hasBacklog: boolean }
   bye: {
     reason: (typeof byeReasons)[number]
     /**
      * Set if the sender's process is exiting. It may still run code until its kernel closes this
-     * connection. Sent since release 0.6.
+     * connection.
      */
     isExiting?: true
   }
@@ -190,17 +182,12 @@ function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
     case 'position':
       out.byte(6).uint(frame.topicId).uint(frame.subscriptionId).uint(frame.number)
       return writeOptional(out, frame.ageMs)
-    case 'run':
-      out.byte(7).uint(frame.topicId).uint(frame.first).uint(frame.count).byte(frame.form)
-      return out.raw(frame.data)
-    case 'request':
-      out.byte(8).uint(frame.id).text(frame.handler)
-      if (frame.key === undefined) out.byte(0)
-      else out.byte(1).text(frame.key)
-      return out.uint(frame.timeoutMs).byte(frame.form).raw(frame.data)
-    case 'response':
-      out.byte(9).uint(frame.id).byte(responseOutcomes.indexOf(frame.outcome))
-      return out.byte(frame.form).raw(frame.data)
+    // The fixed bytes after these two types mean nothing to us, but 0.14 reads them as an empty
+    // request with id 0, and as the response "no handler".
+    case 'probe':
+      return out.raw(Uint8Array.of(8, 0, 0, 0, 0, 0))
+    case 'probed':
+      return out.raw(Uint8Array.of(9, 0, 2, 0))
     case 'cancel':
       return out.byte(10).uint(frame.id)
     case 'part':
@@ -235,7 +222,7 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       return {
         type: 'subscriptions',
         announcements: readAnnouncements(from),
-        hasMore: from.left > 0 && from.byte() === 1,
+        hasMore: from.byte() === 1,
       }
     case 4:
       return { type: 'subscribe', announcement: readAnnouncement(from) }
@@ -249,33 +236,10 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
         number: from.uint(),
         ageMs: readOptional(from),
       }
-    case 7:
-      return {
-        type: 'run',
-        topicId: from.uint(),
-        first: from.uint(),
-        count: from.uint(),
-        form: from.byte(),
-        data: from.rest(),
-      }
     case 8:
-      return {
-        type: 'request',
-        id: from.uint(),
-        handler: readName(from),
-        key: from.byte() === 0 ? undefined : readName(from),
-        timeoutMs: from.uint(),
-        form: from.byte(),
-        data: from.rest(),
-      }
+      return { type: 'probe' }
     case 9:
-      return {
-        type: 'response',
-        id: from.uint(),
-        outcome: readOutcome(from),
-        form: from.byte(),
-        data: from.rest(),
-      }
+      return { type: 'probed' }
     case 10:
       return { type: 'cancel', id: from.uint() }
     case 11:
@@ -288,7 +252,7 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       return {
         type: 'bye',
         reason: byeReasons.at(from.byte()) ?? 'protocol',
-        ...(from.left > 0 && from.byte() === 1 && { isExiting: true }),
+        ...(from.byte() === 1 && { isExiting: true }),
       }
     case 15:
       return { type: 'backlog', hasBacklog: from.byte() === 1 }

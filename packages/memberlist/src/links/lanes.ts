@@ -32,7 +32,6 @@ export interface Pipe {
 interface LaneOwner {
   readonly connection: { readonly pipe: Pipe }
   readonly window: LinkWindow
-  readonly version: number
   /** Asks the peer to confirm all that was written so far. */
   checkpoint(now: number): void
 }
@@ -73,10 +72,7 @@ export class Lanes {
     this.link = link
     this.pipe = link.connection.pipe
     this.limits = limits
-    const numbered = Array.from(
-      { length: laneCount(link.version, limits) },
-      (_, id) => new Lane(id),
-    )
+    const numbered = Array.from({ length: limits.lanes }, (_, id) => new Lane(id))
     this.topics = numbered[0]
     this.large = numbered.slice(1, -1)
     this.small = numbered[numbered.length - 1]
@@ -221,14 +217,14 @@ export class Lanes {
   private maySend(lane: Lane, { serial, isLarge, rest, sentBytes }: QueuedFrame): boolean {
     if (sentBytes === 0 && !this.isInOrder(lane, serial)) return false
     if (!isLarge) return true
-    const { window, version } = this.link
+    const { window } = this.link
     const { windowBytes } = this.limits
     const bytes = Math.min(rest.length, window.pieceBytes)
     if (lane.untakenBytes + bytes <= windowBytes) return true
     // A distant peer needs more in flight. It accepts more than `windowBytes` of one frame only if
     // it has reserved memory for the frame, which it shows by taking a part.
     const isWelcome = sentBytes + bytes <= windowBytes || lane.untakenBytes < sentBytes
-    return version >= 6 && isWelcome && lane.untakenBytes + bytes <= window.distanceBytes
+    return isWelcome && lane.untakenBytes + bytes <= window.distanceBytes
   }
 
   /** Whether no queued frame has to arrive before the frame with this serial. */
@@ -251,9 +247,4 @@ export class Lanes {
     link.window.sent(frame.length)
     if (link.window.needsCheckpoint) link.checkpoint(now)
   }
-}
-
-/** Version 6 adds a lane for small requests. With an earlier peer, they get a lane of large ones. */
-export function laneCount(version: number, { lanes }: LinkLimits): number {
-  return version >= 6 ? lanes + 1 : lanes
 }

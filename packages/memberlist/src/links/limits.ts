@@ -57,10 +57,10 @@ export const linkLimits = {
   trickleKbitPerSecond: 4,
   trickleAfterMs: 60_000,
   /**
-   * How many large frames a link can carry at once in each direction. Each has its own queue (a
-   * lane). All topics share one lane, to keep their order.
+   * How many frames a link can carry in parts at once, in each direction. Each has its own queue (a
+   * lane). All topics share one lane, to keep their order, and so do small requests and responses.
    */
-  lanes: 4,
+  lanes: 5,
   /**
    * The memory for reassembling large frames, for all peers. When it is full, senders have to wait.
    */
@@ -78,8 +78,6 @@ export const linkLimits = {
    * How many topics one process may subscribe to. Further subscriptions fail with ERR_TOO_LARGE.
    */
   subscriptions: 1_000_000,
-  /** How many subscriptions we announce to a peer of protocol version 1. */
-  firstVersionSubscriptions: 65_536,
   /** How many subscriptions we announce to a peer per round trip. */
   subscriptionBatchSize: 2_000,
   /** The longest wait for the peers to confirm a subscription. */
@@ -120,11 +118,6 @@ export const linkLimits = {
    * drops packets, and TCP may then deliver nothing for seconds.
    */
   slowAnswerMs: 10_000,
-  /**
-   * After receiving this many bytes, we send a ping to show that we are still reading, unless we
-   * have just sent something else. From version 6 on, the peer sends checkpoints instead.
-   */
-  acknowledgeBytes: 4 * 1024,
   /** A peer that has not answered a probe or a dial for this long counts as unreachable. */
   overdueMs: 1_000,
   /** A peer that has not answered a probe or a dial for this long counts as lost. */

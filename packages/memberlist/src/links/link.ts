@@ -5,21 +5,15 @@ import type { LinkLimits } from './limits.ts'
 import { SpeedTest } from './speed-test.ts'
 import { LinkWindow } from './window.ts'
 
-/**
- * The request id that is reserved for probes. A probe is an empty request, which peers of every
- * version answer with "no handler".
- */
-export const PROBE_ID = 0
-const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
-const PROBE = encodeFrame({ ...EMPTY, type: 'request', handler: '', key: undefined, timeoutMs: 0 })
-const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-handler' })
-/** The frames that wait for the link's window. All others steer the link, and are written at once. */
-const QUEUED = new Set<OutgoingFrame['type']>(['request', 'response', 'cancel'])
+const PROBE = encodeFrame({ type: 'probe' })
+const PROBE_ANSWER = encodeFrame({ type: 'probed' })
 
 /** Another member, whether or not there is a link to it. */
 export class Peer {
   /** The instance id of the last process with this name that announced its departure with `bye`. */
   departedInstanceId: string | undefined
+  /** The id of the peer's process, if its last greeting had a version that we refuse. */
+  outdatedInstanceId: string | undefined
   readonly name: string
   /** Whether gossip lists the peer as a current member that accepts links. */
   isPresent = false
@@ -115,8 +109,6 @@ export class Connection {
   peer: Peer | undefined
   /** The id of the peer's process. It is empty until the peer has sent `hello` or `welcome`. */
   instanceId = ''
-  /** The protocol version in use, which is the highest that both sides support. */
-  version = 1
 
   constructor(pipe: Pipe, since: number) {
     this.pipe = pipe
@@ -194,7 +186,6 @@ export class Link {
   /** How many parts of large requests have arrived. */
   requestParts = 0
   probesAnswered = 0
-  checkpointsReached = 0
   /**
    * The total bytes passed to `sendInOrder`. Length prefixes are not counted, because `Lanes` does
    * not count them either.
@@ -205,7 +196,7 @@ export class Link {
   private probesSent = 0
   private probedAt = 0
   private checkpointsSent = 0
-  private unacknowledgedBytes = 0
+  private checkpointsReached = 0
   private isTimed = false
   private readonly limits: LinkLimits
 
@@ -242,13 +233,12 @@ export class Link {
     return this.givenBytes - this.lanes.unsentBytes
   }
 
-  /** Sends a frame. Returns its progress if it is large and is sent in parts. */
-  send(now: number, frame: OutgoingFrame): LargeFrame | undefined {
+  /** Sends a frame that steers the link. Only `cancel` waits for the window, behind its request. */
+  send(now: number, frame: OutgoingFrame): void {
     this.lastSentAt = now
     if (frame.type !== 'ping') this.lastUsedAt = now
-    if (QUEUED.has(frame.type)) return this.lanes.write(now, encodeFrame(frame))
-    this.connection.send(frame)
-    return undefined
+    if (frame.type === 'cancel') this.lanes.write(now, encodeFrame(frame))
+    else this.connection.send(frame)
   }
 
   /** Sends a small encoded frame as its `Priority` demands, unless the peer has stopped reading. */
@@ -265,7 +255,7 @@ export class Link {
     else this.lanes.writeOutOfTurn(now, frame, priority)
   }
 
-  /** Like `send`, for a batch of requests or responses that is already encoded. */
+  /** Sends a batch of requests or responses. Returns its progress if it is sent in parts. */
   sendEncoded(now: number, frame: Uint8Array): LargeFrame | undefined {
     this.lastSentAt = now
     this.lastUsedAt = now
@@ -304,12 +294,11 @@ export class Link {
 
   /**
    * Answers a probe. The answer confirms the peer's subscriptions, so it follows their `position`
-   * frames. Before version 6 it cannot wait for them, since probes also serve as checkpoints.
+   * frames.
    */
   answerProbe(now: number): void {
     this.lastSentAt = now
-    if (this.version >= 6) this.lanes.write(now, PROBE_ANSWER)
-    else this.connection.pipe.write(PROBE_ANSWER)
+    this.lanes.write(now, PROBE_ANSWER)
   }
 
   sendResume(): void {
@@ -337,19 +326,15 @@ export class Link {
 
   checkpoint(now: number): void {
     const { window } = this
-    if (this.version < 6) window.addCheckpoint(now, this.probe(now))
-    else {
-      this.send(now, { type: 'checkpoint', isSlow: window.isSlow })
-      window.addCheckpoint(now, ++this.checkpointsSent)
-    }
+    this.send(now, { type: 'checkpoint', isSlow: window.isSlow })
+    window.addCheckpoint(now, ++this.checkpointsSent)
   }
 
-  /** Uses the room that the peer's latest answer has made in the window. Returns false if none. */
+  /** Uses the room that a `reached` frame has made in the window. Returns false if there is none. */
   confirmed(now: number): boolean {
     const { window, lanes } = this
-    const number = this.version < 6 ? this.probesAnswered : this.checkpointsReached
     const isWaiting = lanes.queuedBytes > 0
-    if (!window.confirm(now, number, isWaiting)) return false
+    if (!window.confirm(now, ++this.checkpointsReached, isWaiting)) return false
     if (window.isSlow) this.movedSlowly(now)
     else if (isWaiting) this.peer.movedAt = now
     // A window that has shrunk may be filled by the bytes after the last checkpoint.
@@ -398,20 +383,6 @@ export class Link {
     return Math.ceil(Math.min(this.roundTripMs, this.limits.probeAfterMs))
   }
 
-  get version(): number {
-    return this.connection.version
-  }
-
-  /**
-   * Whether the link keeps messages in order across topics. Suppose that the peer receives a
-   * message on topic A, and then subscribes to topic B. To keep the order, we skip the messages on
-   * B that were published before the one on A. A peer before version 5 expects to get them, even
-   * out of order.
-   */
-  get keepsOrder(): boolean {
-    return this.version >= 5
-  }
-
   /**
    * Whether the link has worked for a while. Merely opening a link does not reset the peer's count
    * of failed connections. If the network drops large packets, every link opens and then goes
@@ -419,19 +390,6 @@ export class Link {
    */
   get hasLasted(): boolean {
     return this.lastReceivedAt - this.openedAt >= this.limits.pingAfterMs
-  }
-
-  /**
-   * Counts received bytes, and sends a ping after many of them to show that we are alive. The peer
-   * cannot rely on its own liveness probe, because on a slow network that probe is stuck behind the
-   * data that the peer is sending.
-   */
-  acknowledge(now: number, bytes: number): void {
-    if (this.version >= 6) return
-    this.unacknowledgedBytes += bytes
-    if (this.unacknowledgedBytes < this.limits.acknowledgeBytes) return
-    this.unacknowledgedBytes = 0
-    if (now - this.lastSentAt >= this.limits.probeAfterMs / 2) this.send(now, { type: 'ping' })
   }
 
   /**
@@ -447,7 +405,7 @@ export class Link {
   keepAlive(now: number): void {
     const { pingAfterMs } = this.limits
     if (this.isIdle) return
-    if (this.version >= 6 && this.silentMs(now) >= pingAfterMs) this.probe(now)
+    if (this.silentMs(now) >= pingAfterMs) this.probe(now)
     else if (now - this.lastSentAt >= pingAfterMs) this.send(now, { type: 'ping' })
   }
 

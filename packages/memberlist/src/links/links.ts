@@ -3,14 +3,7 @@ import { fitToBudgets, type LinkBudgets, noBudgets } from './budget.ts'
 import { Connector, type ConnectorOptions } from './connector.ts'
 import { decodeFrame, type Frame, type FrameOf } from './frame.ts'
 import { type LinkLimits, linkLimits } from './limits.ts'
-import {
-  type Connection,
-  type DialAttempt,
-  type Link,
-  type LinkState,
-  type Peer,
-  PROBE_ID,
-} from './link.ts'
+import type { Connection, DialAttempt, Link, LinkState, Peer } from './link.ts'
 import { LinkLiveness } from './liveness.ts'
 import { Reassembly } from './reassembly.ts'
 import { LinkRequests, type RequestEffects } from './requests/requests.ts'
@@ -35,6 +28,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   crowded(): void
   /** Reports that links to the peer keep stalling, although new ones open. */
   stalling(peer: string): void
+  /** Reports, once for each process, a peer that we refuse because its release is too old. */
+  outdated(peer: string): void
   /**
    * Whether unused links may become idle, and so do without frequent probes. Return false while
    * anything relies on timely gaps, or on knowing at all times which peers can be reached.
@@ -80,7 +75,7 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  * and publishing process, the links guarantee:
  *
  * - Order: messages arrive in the order in which they were published. That also holds across
- *   topics, except for topics marked `isIndependent` and for peers before version 5.
+ *   topics, except for topics marked `isIndependent`.
  * - No silent loss: the subscriber gets each message published after it subscribed, or else a gap.
  *   The exception is a publisher that died before it ever reached the subscriber.
  * - Timely gaps: if a known publisher is silent for 15 s, the next periodic check reports a gap.
@@ -126,6 +121,7 @@ export class Links {
         lost: (now, peer) => this.lost(now, peer),
         crowded: () => effects.crowded(),
         stalling: ({ name }) => effects.stalling(name),
+        outdated: ({ name }) => effects.outdated(name),
       },
     )
     this.topics = new LinkTopics(this.connector, this.alarm, this.limits, budgets, effects)
@@ -256,7 +252,6 @@ export class Links {
       return
     }
     const link = openLink(connection)
-    link?.acknowledge(now, bytes.length)
     if (link !== undefined && !this.handle(now, link, frame))
       this.connector.refuse(now, connection, 'protocol')
   }
@@ -294,15 +289,13 @@ export class Links {
     const { peer } = link
     link.arrivals.hasFrame = true
     this.heard(now, link)
-    if ((frame.type === 'request' || frame.type === 'response') && frame.id === PROBE_ID) {
+    if (frame.type === 'probe' || frame.type === 'probed') {
       this.handleProbe(now, link, frame.type)
       return true
     }
     if (frame.type !== 'ping' && frame.type !== 'resume') link.lastUsedAt = now
     switch (frame.type) {
-      case 'request':
       case 'requests':
-      case 'response':
       case 'responses':
       case 'cancel':
       case 'direct':
@@ -327,7 +320,6 @@ export class Links {
         this.requests.resumed(now, link, frame.seen)
         return true
       case 'reached':
-        link.checkpointsReached++
         this.confirmed(now, link)
         return true
       case 'bye':
@@ -386,7 +378,7 @@ export class Links {
 
   private watchUse(now: number, link: Link): void {
     const { peer } = link
-    const mayIdle = link.version >= 6 && this.effects.mayIdle?.() === true
+    const mayIdle = this.effects.mayIdle?.() === true
     if (!mayIdle || !peer.isPresent || now - link.lastReceivedAt >= this.limits.idleProbeMs) {
       link.wake(now)
     } else if (link.hasLasted && !link.isSlow && peer.awaitedSince === undefined) {
@@ -398,17 +390,16 @@ export class Links {
     const { peer, instanceId } = link
     if (isExiting) this.connector.awaitExit(now, link)
     peer.departedInstanceId = instanceId
-    this.topics.subscriber.receivedBye(now, peer)
+    this.topics.subscriber.receivedBye(now, link)
     this.connector.drop(now, link)
     this.effects.bye?.(peer.name, instanceId, isExiting)
   }
 
-  private handleProbe(now: number, link: Link, type: 'request' | 'response'): void {
-    if (type === 'request') link.answerProbe(now)
+  private handleProbe(now: number, link: Link, type: 'probe' | 'probed'): void {
+    if (type === 'probe') link.answerProbe(now)
     else {
       link.probeAnswered(now)
       this.speedTests.probeAnswered(now, link)
-      this.confirmed(now, link)
       this.topics.subscriber.announce(now, link)
       this.topics.confirmations.settle(now)
     }
@@ -424,7 +415,7 @@ export class Links {
 
   private opened(now: number, link: Link): void {
     this.topics.opened(now, link)
-    if (link.version >= 6) link.sendResume()
+    link.sendResume()
     this.requests.opened(now, link)
     link.speedTest.timed(now, link.window.roundTripMs)
     this.speedTests.offer(now, link)

@@ -108,7 +108,8 @@ export class LinkLiveness {
     // report the crash.
     const leftMs = (peer.hasHungUp ? this.limits.silenceMs : this.limits.reportMs) - troubledMs
     if (leftMs > 0) return leftMs
-    if (!peer.isReported) this.unreachable(peer.name)
+    // An outdated peer has had its own warning.
+    if (!peer.isReported && peer.outdatedInstanceId === undefined) this.unreachable(peer.name)
     peer.isReported = true
     return Number.POSITIVE_INFINITY
   }

@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { isTrickle } from './arrivals.ts'
 import type { FrameOf } from './frame.ts'
-import { laneCount } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 import type { Link } from './link.ts'
 import { ITEM_BYTES, REQUESTS_TYPE } from './requests/codec.ts'
@@ -92,9 +91,9 @@ export class Reassembly {
 
   private begin(now: number, link: Link, lane: number, bytes: number): PartialFrame | undefined {
     const { frameBytes, headersBytes } = this.limits
-    // From version 3 on, a frame may also have headers and a few more bytes of framing.
-    const maxBytes = frameBytes + (link.version < 3 ? 0 : headersBytes + ITEM_BYTES)
-    if (lane >= laneCount(link.version, this.limits) || bytes > maxBytes) return undefined
+    // A frame may also have headers and a few more bytes of framing.
+    const maxBytes = frameBytes + headersBytes + ITEM_BYTES
+    if (lane >= this.limits.lanes || bytes > maxBytes) return undefined
     const frame: PartialFrame = {
       link,
       lane,

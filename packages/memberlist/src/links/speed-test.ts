@@ -101,7 +101,7 @@ export class SpeedTest {
   }
 }
 
-/** A ping with trailing bytes, which the peers of every version ignore. */
+/** A ping with trailing bytes, which the peer ignores. */
 function padding(bytes: number): Uint8Array {
   const ping = encodeFrame({ type: 'ping' }).subarray(4)
   return new ByteWriter().beginFrame().raw(ping).raw(new Uint8Array(bytes)).takeFrame()

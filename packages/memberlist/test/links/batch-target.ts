@@ -13,7 +13,7 @@ export function runsFrame(messages) {
   return encodeRuns(runs, messages, (size) => Buffer.alloc(size))
 }
 
-/** For the fuzzer: the frames of version 3 never make a decoder, or a reader of its result, throw. */
+/** For the fuzzer: batch frames never make a decoder, or a reader of its result, throw. */
 export const batchTarget = {
   samples: [[json], [json, json, json], [bytes], [json, bytes, json]].flatMap((all) =>
     [

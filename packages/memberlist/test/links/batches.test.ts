@@ -30,7 +30,7 @@ function read(frame) {
   return decodeFrame(frame.subarray(4))
 }
 
-describe('a batch frame of link version 3', () => {
+describe('a batch frame', () => {
   it('decodes to the original groups of messages, even after it has been reduced to a subset of the groups', () => {
     fc.assert(
       fc.property(runs, fc.nat(), (messages, mask) => {
@@ -83,9 +83,8 @@ describe('a batch frame of link version 3', () => {
   })
 })
 
-function linked(version = 3, limits = {}) {
+function linked(limits = {}) {
   const network = new Network(1, limits)
-  network.versions.set('b', version)
   const [a, b, c] = network.meet('a', 'b', 'c')
   a.publish('first', 'connects them')
   network.run(200)
@@ -174,25 +173,18 @@ describe('batching within one turn of the event loop', () => {
     expect(b.requests.map(textOf)).toEqual(['m1'])
   })
 
-  it.each([
-    [1, undefined],
-    [2, undefined],
-    [3, 'trace'],
-  ])(
-    'works with a peer of link version %i (headers that the peer receives: %s)',
-    (version, expected) => {
-      const { network, a, b } = linked(version)
-      b.subscribe('t')
-      const sent = { headers: 'trace', settle: () => undefined }
-      a.links.publish(network.now, [{ ...sent, topic: 't', count: 1, form: 0, data: '["m1"]' }])
-      const request = { ...sent, ...contentOf('r1'), handler: 'h', timeoutMs: 100 }
-      a.links.requests.request(network.now, 'b', request)
-      a.send('b', 'm2')
-      network.run(100)
-      expect([b.log('t'), b.requests.map(textOf)]).toEqual([['m1'], ['r1', 'm2']])
-      expect([b.heard.get('t')[0].headers, b.requests[0].headers]).toEqual([expected, expected])
-    },
-  )
+  it('carries the headers of messages and requests', () => {
+    const { network, a, b } = linked()
+    b.subscribe('t')
+    const sent = { headers: 'trace', settle: () => undefined }
+    a.links.publish(network.now, [{ ...sent, topic: 't', count: 1, form: 0, data: '["m1"]' }])
+    const request = { ...sent, ...contentOf('r1'), handler: 'h', timeoutMs: 100 }
+    a.links.requests.request(network.now, 'b', request)
+    a.send('b', 'm2')
+    network.run(100)
+    expect([b.log('t'), b.requests.map(textOf)]).toEqual([['m1'], ['r1', 'm2']])
+    expect([b.heard.get('t')[0].headers, b.requests[0].headers]).toEqual(['trace', 'trace'])
+  })
 })
 
 it('a one-way message is dropped if no link opens within a second', () => {
@@ -223,7 +215,7 @@ describe('the buffer in which a publisher keeps its recent messages', () => {
   it.each([false, true])(
     'is not overwritten while a socket still has to send its contents (link closed: %s)',
     (isClosed) => {
-      const { network, a, b } = linked(3, { logBytes: 4_000, waitingBytes: 1_000 })
+      const { network, a, b } = linked({ logBytes: 4_000, waitingBytes: 1_000 })
       b.subscribe('t')
       const publish = (from) => {
         for (let number = from; number < from + 500; number++)

@@ -1,11 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { expect, it } from 'vitest'
-import {
-  commonHandshake,
-  FIRST_HANDSHAKES,
-  outdatedRuntime,
-} from '../../src/links/sockets/handshakes.ts'
+import { commonHandshake, outdatedRuntime } from '../../src/links/sockets/handshakes.ts'
 import { linkSecret, readPreamble, writePreamble } from '../../src/links/sockets/preamble.ts'
 
 const secret = linkSecret(Buffer.alloc(32, 1), Buffer.from('shop'))
@@ -31,7 +27,7 @@ it("the link certificate's bytes never change, since members of all releases com
 
 it('the certificate handshake is used only if one side runs on Bun or Deno', () => {
   const [node, bun] = [1, 2].map((lowest) => ({ lowest, highest: 2 }))
-  const peers = [FIRST_HANDSHAKES, node, bun]
+  const peers = [{ lowest: 1, highest: 1 }, node, bun]
   expect(peers.map((each) => commonHandshake(node, each))).toEqual([1, 1, 2])
   expect(peers.map((each) => commonHandshake(bun, each))).toEqual([undefined, 2, 2])
 })

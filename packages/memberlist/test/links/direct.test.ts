@@ -5,9 +5,8 @@ import { Network } from './network.ts'
 
 const idOf = (index) => index.toString(16).padStart(16, '0')
 
-function linked(version?: number) {
+function linked() {
   const network = new Network()
-  if (version !== undefined) network.versions.set('b', version)
   const [a, b] = network.meet('a', 'b')
   a.ask('b', 'open the link')
   network.run(1_000)
@@ -27,8 +26,7 @@ describe('a direct frame', () => {
     expect(b.requests).toHaveLength(3)
   })
 
-  it('is not sent if the peer uses link version 3, has a different instance id, or has no open link', () => {
-    expect(linked(3).send('frame')).toBe(false)
+  it('is not sent if the peer has a different instance id, or has no open link', () => {
     const { network, b, send } = linked()
     expect(send('frame', idOf(2))).toBe(false)
     b.crash()

@@ -2,7 +2,6 @@ import { Buffer } from 'node:buffer'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { byeReasons, decodeFrame, encodeFrame, type Frame } from '../../src/links/frame.ts'
-import { responseOutcomes } from '../../src/links/requests/types.ts'
 import { FrameSplitter } from '../../src/links/sockets/frame-splitter.ts'
 
 const text = fc.string({ unit: 'grapheme', maxLength: 40 })
@@ -41,30 +40,6 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
     number: uint,
     ageMs: optional,
   }),
-  fc.record({
-    type: fc.constant('run' as const),
-    topicId: uint,
-    first: uint,
-    count: uint,
-    form: byte,
-    data,
-  }),
-  fc.record({
-    type: fc.constant('request' as const),
-    id: uint,
-    handler: text,
-    key: fc.option(text, { nil: undefined }),
-    timeoutMs: uint,
-    form: byte,
-    data,
-  }),
-  fc.record({
-    type: fc.constant('response' as const),
-    id: uint,
-    outcome: fc.constantFrom(...responseOutcomes),
-    form: byte,
-    data,
-  }),
   fc.record({ type: fc.constant('cancel' as const), id: uint }),
   fc.constant({ type: 'ping' as const }),
   fc.record({ type: fc.constant('bye' as const), reason: fc.constantFrom(...byeReasons) }),
@@ -97,13 +72,13 @@ describe('a link frame', () => {
 
   it.each<[string, string, unknown]>([
     ['a ping', '0d', { type: 'ping' }],
-    ['a goodbye', '0e00', { type: 'bye', reason: 'leaving' }],
+    ['a goodbye', '0e0000', { type: 'bye', reason: 'leaving' }],
     [
       'a goodbye from an exiting process',
       '0e0001',
       { type: 'bye', reason: 'leaving', isExiting: true },
     ],
-    ['a goodbye with an unknown reason', '0e63', { type: 'bye', reason: 'protocol' }],
+    ['a goodbye with an unknown reason', '0e6300', { type: 'bye', reason: 'protocol' }],
     [
       'a topic position',
       '06 05 07 8001 00'.replaceAll(' ', ''),
@@ -125,16 +100,21 @@ describe('a link frame', () => {
     expect(decodeFrame(Buffer.from(hex, 'hex'))).toEqual(expected)
   })
 
+  it.each([
+    ['probe', '00000006080000000000'],
+    ['probed', '0000000409000200'],
+  ])('of type %s has the bytes that 0.14 sends and expects', (type, hex) => {
+    expect(Buffer.from(encodeFrame({ type })).toString('hex')).toBe(hex)
+    expect(decodeFrame(Buffer.from(hex, 'hex').subarray(4))).toEqual({ type })
+  })
+
   it('is rejected if it is truncated, and never makes the decoder throw', () => {
     fc.assert(
       fc.property(frame, fc.nat(), (written, cut) => {
         const whole = encodeFrame(written).subarray(4)
         const bytes = whole.subarray(0, cut % whole.length)
-        const hasLaterField = written.type === 'subscriptions' || written.type === 'bye'
-        const isOfEarlierRelease = hasLaterField && bytes.length === whole.length - 1
-        const isCutInFields = !('data' in written) && !isOfEarlierRelease
         const read = decodeFrame(bytes)
-        if (isCutInFields) expect(read).toBeUndefined()
+        if (!('data' in written)) expect(read).toBeUndefined()
       }),
     )
     fc.assert(

@@ -3,9 +3,8 @@ import { Network } from './network.ts'
 
 const seeds = [1, 2, 3, 4, 5, 6]
 
-function idle(seed = 1, { version = 6, isWatched = false, delayMs = [1, 20] } = {}) {
+function idle(seed = 1, { isWatched = false, delayMs = [1, 20] } = {}) {
   const network = new Network(seed, {}, delayMs)
-  network.versions.set('b', version)
   const [a, b] = network.meet('a', 'b')
   a.mayIdle = true
   b.mayIdle = !isWatched
@@ -29,15 +28,12 @@ describe('an idle link', () => {
     expect(b.log('t')).toEqual(['first'])
   })
 
-  it.each([{ version: 5 }, { isWatched: true }])(
-    'survives a false failure report at a peer that expects signs of life: %o',
-    (options) => {
-      const { network, b, end } = idle(1, options)
-      b.misses('a')
-      network.run(25_000)
-      expect(end.isOpen).toBe(true)
-    },
-  )
+  it('survives a false failure report at a peer that expects signs of life', () => {
+    const { network, b, end } = idle(1, { isWatched: true })
+    b.misses('a')
+    network.run(25_000)
+    expect(end.isOpen).toBe(true)
+  })
 
   it('gives a blocked peer as long as any link does', () => {
     for (const seed of seeds) {

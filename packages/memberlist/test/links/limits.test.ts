@@ -1,13 +1,11 @@
-import { Buffer } from 'node:buffer'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Network } from './network.ts'
 
 const names = (count) => Array.from({ length: count }, (_, index) => `t${index}`)
 
-function linked(limits, version = 3) {
+function linked(limits) {
   const network = new Network(1, limits)
-  network.versions.set('a', version)
   const [a, b] = network.meet('a', 'b')
   a.publish('first', 'connects them')
   network.run(500)
@@ -45,8 +43,8 @@ it('a link never sends a frame that the peer rejects, whatever calls and argumen
   }
   const calls = fc.array(call, { minLength: 20, maxLength: 40 })
   fc.assert(
-    fc.property(calls, fc.constantFrom(1, 2, 3, 5), (all, version) => {
-      const { network, a, b } = linked({ ...limits, firstVersionSubscriptions: 3 }, version)
+    fc.property(calls, (all) => {
+      const { network, a, b } = linked(limits)
       const [end] = a.ends
       for (const { kind, name, ...fields } of all) {
         const content = { ...fields, form: 1, topic: name, handler: name, settle: () => undefined }
@@ -82,21 +80,19 @@ describe('when a member subscribes to a large number of topics,', () => {
     expect(names(500).flatMap((name) => b.log(name))).toEqual(names(500))
   })
 
-  it.each([1, 2, 3])(
-    'it gets either the message or a gap notification if a publisher of link version %i leaves before all subscriptions are sent',
-    { tags: 'slow' },
-    (version) => {
-      for (let delayMs = 0; delayMs < 200; delayMs += 10) {
-        const { network, a, b } = linked({ subscriptionBatchSize: 10 }, version)
-        for (const name of names(55)) b.subscribe(name)
-        a.publish('t54', 'last')
-        network.run(delayMs)
-        a.links.leave(network.now)
-        network.run(1_000)
-        expect([delayMs, b.log('t54')]).not.toEqual([delayMs, []])
-      }
-    },
-  )
+  it('it gets either the message or a gap notification if a publisher leaves before all subscriptions are sent', {
+    tags: 'slow',
+  }, () => {
+    for (let delayMs = 0; delayMs < 200; delayMs += 10) {
+      const { network, a, b } = linked({ subscriptionBatchSize: 10 })
+      for (const name of names(55)) b.subscribe(name)
+      a.publish('t54', 'last')
+      network.run(delayMs)
+      a.links.leave(network.now)
+      network.run(1_000)
+      expect([delayMs, b.log('t54')]).not.toEqual([delayMs, []])
+    }
+  })
 
   it('the gap notifications for a failed publisher are spread over several event loop turns', {
     tags: 'slow',
@@ -123,36 +119,6 @@ describe('when a member subscribes to a large number of topics,', () => {
     network.run(500)
     expect(b.log('t1')).toEqual(['one'])
   })
-
-  it('it warns if a version 1 peer cannot accept them all, and each excess subscription either starts when a slot becomes free or gets a gap notification', () => {
-    const { network, a, b } = linked({ firstVersionSubscriptions: 2 }, 1)
-    for (const name of names(4)) b.subscribe(name)
-    for (const name of names(4)) a.publish(name, name)
-    network.run(500)
-    expect([b.outgrown, b.log('t1'), b.log('t2')]).toEqual([['a'], ['t1'], []])
-    b.links.unsubscribe(network.now, 't0')
-    network.run(500)
-    a.crash()
-    b.misses('a')
-    network.run(500)
-    expect([b.log('t2')[0], b.log('t3')]).toEqual(['t2', ['(gap a: missed)']])
-  })
-})
-
-it('a version 1 peer gets each message of a batch exactly once, wherever the connection breaks', () => {
-  const letters = [...'abcdefghijklmnop']
-  const unbatch = ({ data }) => [...data].map((byte) => ({ form: 1, data: Uint8Array.of(byte) }))
-  const run = { count: 16, form: 3, data: Buffer.from(letters.join('')), unbatch }
-  for (let delayMs = 0; delayMs < 22; delayMs++) {
-    const { network, a, b } = linked({}, 1)
-    a.subscribe('t')
-    network.run(100)
-    b.links.publish(network.now, [{ ...run, topic: 't', settle: () => undefined }])
-    network.run(delayMs)
-    for (const end of [...a.ends, ...b.ends]) end.reset()
-    network.run(2_000)
-    expect(a.log('t')).toEqual(letters)
-  }
 })
 
 it('a subscriber with a backlog slows the publisher down, but still gets its messages', () => {

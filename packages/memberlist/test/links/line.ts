@@ -7,13 +7,9 @@ export const text = (bytes) => 'x'.repeat(bytes + 1)
  * Member "a" is behind a line, which its links to all others share. The links get `startMs` to open
  * and to carry a first message.
  */
-export function behindLine(
-  kbitPerSecond,
-  { peers = 1, version = 6, delayMs = 15, startMs = 2_000 } = {},
-) {
+export function behindLine(kbitPerSecond, { peers = 1, delayMs = 15, startMs = 2_000 } = {}) {
   const network = new Network(1, {}, [delayMs, delayMs])
   const names = Array.from({ length: peers }, (_, index) => `b${index}`)
-  for (const name of names) network.versions.set(name, version)
   const [a, ...others] = network.meet('a', ...names)
   const { up } = network.network.throttle(a.index, { kbitPerSecond, sendBufferBytes: 2 ** 22 })
   for (const other of others) other.subscribe('t')

@@ -38,28 +38,24 @@ describe('a link', () => {
     expect([a.answers, b.cancelled]).toEqual([[], []])
   })
 
-  it.each([1, 2])(
-    'stays open while a slow network is still delivering buffered data to a peer of version %i',
-    (version) => {
-      const network = new Network()
-      network.versions.set('b', version)
-      const [a, b] = network.meet('a', 'b')
-      b.subscribe('t')
-      a.publish('t', 'first')
-      network.run(1_000)
-      const [end] = a.ends
-      const write = end.write.bind(end)
-      let freeAt = 0
-      // 100 kB a second.
-      end.write = (frame) => {
-        freeAt = Math.max(freeAt, network.now) + frame.length / 100
-        network.after(freeAt - network.now, () => write(frame))
-      }
-      for (let count = 0; count < 100; count++) a.publish('t', 'x'.repeat(10_000))
-      network.run(11_000)
-      expect([b.log('t').length, end.isOpen]).toEqual([101, true])
-    },
-  )
+  it('stays open while a slow network is still delivering buffered data', () => {
+    const network = new Network()
+    const [a, b] = network.meet('a', 'b')
+    b.subscribe('t')
+    a.publish('t', 'first')
+    network.run(1_000)
+    const [end] = a.ends
+    const write = end.write.bind(end)
+    let freeAt = 0
+    // 100 kB a second.
+    end.write = (frame) => {
+      freeAt = Math.max(freeAt, network.now) + frame.length / 100
+      network.after(freeAt - network.now, () => write(frame))
+    }
+    for (let count = 0; count < 100; count++) a.publish('t', 'x'.repeat(10_000))
+    network.run(11_000)
+    expect([b.log('t').length, end.isOpen]).toEqual([101, true])
+  })
 
   it.each(['a', 'b'])(
     'stays open and keeps its pending requests while the event loop of member "%s" is blocked',

@@ -10,7 +10,7 @@ import {
 import { LONGEST_TIMEOUT_MS } from '../../src/limits.ts'
 import { noBudgets } from '../../src/links/budget.ts'
 import { type Content, type OutgoingContent, PARSED } from '../../src/links/content.ts'
-import { decodeFrame } from '../../src/links/frame.ts'
+import { decodeFrame, encodeFrame } from '../../src/links/frame.ts'
 import type { Pipe } from '../../src/links/lanes.ts'
 import { type LinkLimits, linkLimits } from '../../src/links/limits.ts'
 import type { Connection, DialAttempt } from '../../src/links/link.ts'
@@ -48,7 +48,7 @@ export class Network implements NetworkWorld {
   readonly random: () => number
   /** Processes behind a firewall that drops every attempt to connect to them. */
   readonly walled = new Set<string>()
-  /** The highest version of processes that speak an earlier one. */
+  /** The version that these processes state in their greetings, instead of the real one. */
   readonly versions = new Map<string, number>()
   /** The memory budgets of processes that have any. */
   readonly budgets = new Map()
@@ -127,18 +127,18 @@ export class Network implements NetworkWorld {
     dial(this, from, this.placeOf(target), {
       find: () => this.find(target),
       connected: (ours, theirs) => {
-        const connection = from.links.connector.dialled(this.now, attempt, this.pipe(ours))
+        const connection = from.links.connector.dialled(this.now, attempt, this.pipe(ours, from))
         from.holds(ours, connection, target)
         const to = this.find(target)
         to?.act((now) => {
-          to.holds(theirs, to.links.connector.accepted(now, this.pipe(theirs)), from.name)
+          to.holds(theirs, to.links.connector.accepted(now, this.pipe(theirs, to)), from.name)
         })
       },
       failed: () => from.links.connector.dialFailed(this.now, attempt),
     })
   }
 
-  private pipe(end: ConnectionEnd): Pipe {
+  private pipe(end: ConnectionEnd, { name }: Process): Pipe {
     return {
       get waitingBytes() {
         return end.waitingBytes
@@ -150,7 +150,10 @@ export class Network implements NetworkWorld {
         const content = decodeFrame(frame.subarray(4))
         const isBye = typeof content === 'object' && content.type === 'bye'
         if (end.isOpen && isBye && content.reason !== 'leaving') this.refusals++
-        end.write(frame)
+        const version = this.versions.get(name)
+        const isRestated =
+          version !== undefined && typeof content === 'object' && 'version' in content
+        end.write(isRestated ? encodeFrame({ ...content, version }) : frame)
       },
       close: () => end.close(),
     }
@@ -179,7 +182,7 @@ export class Process implements Host {
   /** How often it said that its links take turns. */
   crowded = 0
   readonly slow: { peer: string; kbitPerSecond: number }[] = []
-  readonly outgrown: string[] = []
+  readonly outdated: string[] = []
   /** When something came from whom. */
   readonly contacts: { readonly at: number; readonly from: string }[] = []
   readonly startedAt: number
@@ -205,7 +208,6 @@ export class Process implements Host {
         instanceId,
         random,
         limits,
-        version: network.versions.get(name),
         budgets: network.budgets.get(name) ?? logBudget(network.logShareBytes),
       },
       {
@@ -215,8 +217,8 @@ export class Process implements Host {
         unreachable: (peer) => {
           this.unreachable.push(peer)
         },
-        outgrown: (peer) => {
-          this.outgrown.push(peer)
+        outdated: (peer) => {
+          this.outdated.push(peer)
         },
         slow: (peer, kbitPerSecond) => this.slow.push({ peer, kbitPerSecond }),
         mayIdle: () => this.mayIdle,

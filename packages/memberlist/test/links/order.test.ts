@@ -5,9 +5,8 @@ const range = (count) => Array.from({ length: count }, (_, index) => index)
 const textsOf = ({ delivered }) => delivered.map(({ text }) => text)
 
 /** b subscribes to "old", and a knows that. */
-function linked(limits = {}, version = undefined) {
+function linked(limits = {}) {
   const network = new Network(1, limits)
-  network.versions.set('b', version)
   const [a, b] = network.meet('a', 'b')
   b.subscribe('old')
   a.publish('unheard', 'connects them')
@@ -47,12 +46,6 @@ describe('a message that is published before a new subscription has reached the 
     expect(overtaken(pair)).toEqual([['2', '3'], ['3']])
   })
 
-  it('is still delivered, out of order, to a peer that runs an earlier release', () => {
-    const pair = linked({}, 4)
-    pair.b.subscribe('new')
-    expect(overtaken(pair)[0]).toEqual(['2', '1', '3'])
-  })
-
   it('is still delivered if it was overtaken only by a message that is exempt from ordering', () => {
     const { network, a, b } = linked()
     b.subscribe('new')
@@ -86,17 +79,14 @@ it('messages are resent in order after a reconnect, however many subscriptions t
 })
 
 describe('the confirmation of a subscription', () => {
-  it.each([1, 2, 3, 4, 5])(
-    'arrives once a peer of link version %i has registered the subscription',
-    (version) => {
-      const { network, a, b } = linked({ subscriptionBatchSize: 2 }, version)
-      for (const topic of range(9)) b.subscribe(`t${topic}`)
-      b.links.confirm(network.now, 't8', () => a.publish('t8', 'later'))
-      network.run(1_000)
-      expect(a.settled.at(-1)).toEqual({ afterMs: 0, receivers: 1 })
-      expect(b.log('t8')).toEqual(['later'])
-    },
-  )
+  it('arrives once the peer has registered the subscription', () => {
+    const { network, a, b } = linked({ subscriptionBatchSize: 2 })
+    for (const topic of range(9)) b.subscribe(`t${topic}`)
+    b.links.confirm(network.now, 't8', () => a.publish('t8', 'later'))
+    network.run(1_000)
+    expect(a.settled.at(-1)).toEqual({ afterMs: 0, receivers: 1 })
+    expect(b.log('t8')).toEqual(['later'])
+  })
 
   it.each([
     [1_500, 1_500],

@@ -17,8 +17,8 @@ function padUntil({ up, msUntil }, bytes) {
 }
 
 describe('the first burst on a LAN', () => {
-  it.each([1, 2, 3, 4, 5, 6])('leaves at once for a peer of version %i', (version) => {
-    expect(leavesAtOnce(near(LAN, { version, startMs: 10 }))).toBe(true)
+  it('leaves at once', () => {
+    expect(leavesAtOnce(near(LAN, { startMs: 10 }))).toBe(true)
   })
 
   it('leaves at once if it is the response of a worker that then computes', () => {

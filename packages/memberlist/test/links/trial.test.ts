@@ -1,7 +1,6 @@
 // @module-tag simulation
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Lanes } from '../../src/links/lanes.ts'
-import { Link } from '../../src/links/link.ts'
 import { Publisher } from '../../src/links/topics/publisher.ts'
 import { Subscriber } from '../../src/links/topics/subscriber.ts'
 import { LinkTopic } from '../../src/links/topics/topic.ts'
@@ -65,7 +64,16 @@ describe('the randomized link tests catch an injected bug where', () => {
   })
 
   it('a new subscription receives older messages after newer ones have already been delivered', () => {
-    vi.spyOn(Link.prototype, 'keepsOrder', 'get').mockReturnValue(false)
+    const subscribe = Publisher.prototype.subscribe
+    vi.spyOn(Publisher.prototype, 'subscribe').mockImplementation(function (
+      this: Publisher,
+      now,
+      link,
+      announcement,
+    ) {
+      link.lastSerial = 0
+      subscribe.call(this, now, link, announcement)
+    })
     expect(isNoticed()).toBe(true)
   })
 

@@ -89,7 +89,6 @@ class Trial {
   constructor(seed: number, withFaults: boolean, isSlow = false) {
     const limits = seed % 2 === 0 ? batchingLimits : smallLimits
     this.network = new Network(seed, withFaults && !isSlow ? limits : {})
-    if (seed % 3 === 0 && !isSlow) this.network.versions.set('a', 1).set('b', 2)
     if (withFaults && !isSlow) this.network.logShareBytes = 5_000
     this.withFaults = withFaults
     this.names = NAMES.slice(0, 3 + this.below(3))
@@ -346,9 +345,8 @@ class Trial {
     })
   }
 
-  /** This holds where both speak the latest version. */
   private inOrderAcrossTopics(): string[] {
-    const { processes, versions } = this.network
+    const { processes } = this.network
     const places = new Map(
       this.publications.map(({ by, topic, number }, place) => [
         `${topic} ${processes.indexOf(by)}:${number}`,
@@ -357,8 +355,7 @@ class Trial {
     )
     return processes.flatMap(({ name, delivered }) => {
       const latest = new Map<string, number>()
-      return delivered.flatMap(({ topic, from, text }) => {
-        if (versions.has(name) || versions.has(from)) return []
+      return delivered.flatMap(({ topic, text }) => {
         const [instanceId] = text.split(':')
         const place = places.get(`${topic} ${text}`)
         const former = latest.get(instanceId) ?? -1

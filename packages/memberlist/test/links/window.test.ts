@@ -6,16 +6,16 @@ import { behindLine, LAN, text } from './line.ts'
 import { Network } from './network.ts'
 import { WindowedLine } from './windowed-line.ts'
 
-describe.each([5, 6])('a line of 64 kbit/s for each peer of version %i', (version) => {
+describe('a line of 64 kbit/s for each peer', () => {
   it.each([1, 4])('carries a large message to %i of them at nearly its rate', (peers) => {
-    const { a, others, msUntil } = behindLine(64 * peers, { peers, version })
+    const { a, others, msUntil } = behindLine(64 * peers, { peers })
     a.publish('t', text(400_000))
     expect(msUntil(() => others.every((each) => each.delivered.length === 2))).toBeLessThan(60_000)
     expect(a.slow).toEqual([])
   })
 
   it.each([1_000, 100_000, 300_000])('lets responses pass messages of %i bytes', (bytes) => {
-    const { network, a, b, msUntil } = behindLine(128, { peers: 2, version })
+    const { network, a, b, msUntil } = behindLine(128, { peers: 2 })
     for (let sent = 0; sent < 600_000; sent += bytes) a.publish('t', text(bytes))
     const waits = Array.from({ length: 20 }, (_, index) => {
       network.run(100)
@@ -28,7 +28,7 @@ describe.each([5, 6])('a line of 64 kbit/s for each peer of version %i', (versio
   })
 
   it('lets an unordered message pass earlier requests, and no later request pass that message', () => {
-    const { network, a, b, msUntil } = behindLine(64, { version })
+    const { network, a, b, msUntil } = behindLine(64)
     const send = (bytes, priority) => {
       const content = { form: 1, data: Buffer.alloc(bytes, 'x') }
       a.links.requests.send(network.now, 'b0', 'h', content, priority)
@@ -42,7 +42,7 @@ describe.each([5, 6])('a line of 64 kbit/s for each peer of version %i', (versio
   })
 
   it('lets no message overtake earlier requests', () => {
-    const { a, b, msUntil } = behindLine(64, { version })
+    const { a, b, msUntil } = behindLine(64)
     for (let count = 0; count < 3; count++) a.send('b0', text(50_000))
     a.publish('t', 'news')
     msUntil(() => b.delivered.length === 2)
@@ -234,13 +234,6 @@ describe('a fast line', () => {
     const { a, b, msUntil } = behindLine(50_000, { delayMs: 75 })
     a.publish('t', text(12_500_000))
     expect(msUntil(() => b.delivered.length === 2)).toBeLessThan(3_500)
-  })
-
-  it('has at most 256 KiB of a lane in flight to an earlier release', { tags: 'slow' }, () => {
-    const { a, b, msUntil } = behindLine(50_000, { delayMs: 75, version: 5 })
-    a.publish('t', text(20 * 256 * 1024))
-    expect(msUntil(() => b.delivered.length === 2)).toBeGreaterThan(20 * 150)
-    expect(b.delivered).toHaveLength(2)
   })
 })
 

@@ -1,15 +1,7 @@
 import { Buffer } from 'node:buffer'
-import { linkLimits, type Messages, type Publication } from '@hearsay/memberlist/links'
+import { linkLimits, type Messages } from '@hearsay/memberlist/links'
 import { ByteWriter } from '@hearsay/memberlist/wire'
-import {
-  BYTES,
-  BYTES_LIST,
-  decodeValues,
-  encodeOne,
-  JSON_VALUES,
-  MARKED_JSON,
-  type Piece,
-} from './values.ts'
+import { BYTES, BYTES_LIST, JSON_VALUES, MARKED_JSON, type Piece } from './values.ts'
 
 /**
  * Builds a run: consecutive messages with the same encoding (`form`) that are sent and decoded as
@@ -23,7 +15,6 @@ export class RunBuilder implements Messages {
    * has only its first message here.
    */
   data: Uint8Array | string = ''
-  unbatch: Publication['unbatch']
   /** Collects the messages of a batch of byte arrays, once there is more than one. */
   private list: ByteWriter | undefined
 
@@ -63,19 +54,10 @@ export class RunBuilder implements Messages {
       this.form = BYTES_LIST
       this.data = this.list.take()
     }
-    if (this.form > MARKED_JSON) this.unbatch = unbatch
   }
 }
 
 /** Whether the message is a byte array so large that `RunBuilder.add` uses it without copying. */
 export function fillsRun(piece: Piece): boolean {
   return piece.form === BYTES && piece.data.length >= linkLimits.runBytes
-}
-
-/**
- * Splits a batch into single messages. Peers on version 1 of the link protocol need that, because
- * they accept batches only of plain JSON.
- */
-function unbatch({ count, form, data }: Messages): ReturnType<typeof encodeOne>[] {
-  return (decodeValues({ count, form, data }) ?? []).map(encodeOne)
 }

@@ -14,11 +14,7 @@ function open(heard: (value: unknown) => void = () => undefined) {
       clock: systemClock,
       send: (publications) => {
         for (const publication of publications) {
-          const values = decodeValues(publication)
-          const forVersion1 = publication.unbatch?.(publication) ?? [publication]
-          expect(forVersion1.filter(({ form }) => form > 2)).toEqual([])
-          expect(forVersion1.flatMap((each) => decodeValues({ count: 1, ...each }))).toEqual(values)
-          theirs.push(...values)
+          theirs.push(...decodeValues(publication))
           publication.settle(2)
         }
       },

@@ -112,7 +112,7 @@ export function decodeResponses(frame: Uint8Array): ReceivedResponse[] | undefin
  * Reads a response's outcome. An unknown value is treated as `overload`, which means that the
  * handler did not run.
  */
-export function readOutcome(reader: ByteReader): Response['outcome'] {
+function readOutcome(reader: ByteReader): Response['outcome'] {
   return responseOutcomes.at(reader.byte()) ?? 'overload'
 }
 

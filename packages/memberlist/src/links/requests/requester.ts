@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { PARSED, toBytes } from '../content.ts'
+import { PARSED } from '../content.ts'
 import type { LargeFrame } from '../lanes.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Link, Peer } from '../link.ts'
@@ -181,25 +181,11 @@ export class Requester {
     const live = items.filter((pending) => this.inFlight.has(pending))
     if (link === undefined || live.length === 0) return
     link.wake(now)
-    if (link.version >= 3) {
-      const numbered = live.map((each) =>
-        each.isOneWay ? { id: ONE_WAY_ID, body: each.body } : each,
-      )
-      const large = link.sendEncoded(now, encodeRequests(numbered))
-      for (const pending of live) this.written(pending, link, large)
-      return
-    }
-    // Before version 3, a peer also responds to a one-way message. We ignore that response.
-    for (const pending of live) {
-      const { id, body } = pending
-      const head = {
-        id,
-        handler: body.handler,
-        key: body.key,
-        timeoutMs: wholeTimeout(body.timeoutMs),
-      }
-      this.written(pending, link, link.send(now, { type: 'request', ...head, ...toBytes(body) }))
-    }
+    const numbered = live.map((each) =>
+      each.isOneWay ? { id: ONE_WAY_ID, body: each.body } : each,
+    )
+    const large = link.sendEncoded(now, encodeRequests(numbered))
+    for (const pending of live) this.written(pending, link, large)
   }
 
   private written(pending: PendingRequest, link: Link, large: LargeFrame | undefined): void {

@@ -26,7 +26,7 @@ export interface RequestEffects extends ResponderEffects {
 /** Cancels a request. Returns true if it was never sent, so that it cannot have run. */
 export type CancelRequest = (now: number) => boolean
 
-type RequestFrame = FrameOf<'request' | 'requests' | 'response' | 'responses' | 'cancel' | 'direct'>
+type RequestFrame = FrameOf<'requests' | 'responses' | 'cancel' | 'direct'>
 
 /**
  * Routes outgoing and incoming requests over a member's links, with one `Requester` per peer and
@@ -93,7 +93,7 @@ export class LinkRequests {
     checkRequest(request, limits)
     const peer = this.reachable(name)
     const link = peer?.link
-    if (priority !== 'ordered' && link !== undefined && link.version >= 3) {
+    if (priority !== 'ordered' && link !== undefined) {
       this.flush(now)
       const frame = encodeRequests([{ id: ONE_WAY_ID, body: request }])
       link.sendOutOfTurn(now, frame, priority)
@@ -109,13 +109,13 @@ export class LinkRequests {
   /**
    * Writes a one-way message straight to the link, with the priority `unordered`.
    *
-   * Returns false, and sends nothing, unless a link of version 4 or later is open to that instance
-   * of the member and has room for the message.
+   * Returns false, and sends nothing, unless a link is open to that instance of the member and
+   * has room for the message.
    */
   sendDirect(now: number, name: string, instanceId: string, data: Uint8Array): boolean {
     const { limits } = this
     const link = this.connector.peers.get(name)?.link
-    if (link?.instanceId !== instanceId || link.version < 4) return false
+    if (link?.instanceId !== instanceId) return false
     if (data.length > limits.requestBytes || link.lanes.unsentBytes > limits.inFlightBytes)
       return false
     this.flush(now)
@@ -138,18 +138,12 @@ export class LinkRequests {
 
   received(now: number, link: Link, frame: RequestFrame): void {
     switch (frame.type) {
-      case 'request':
-        this.responders.get(link)?.received(now, frame)
-        return
       case 'requests': {
         const responder = this.responders.get(link)
         // A handler may have caused the link to close.
         for (const request of frame.requests) if (link.isOpen) responder?.received(now, request)
         return
       }
-      case 'response':
-        this.requesters.get(link.peer)?.received(frame)
-        return
       case 'responses': {
         const requester = this.requesters.get(link.peer)
         for (const response of frame.responses) requester?.received(response)

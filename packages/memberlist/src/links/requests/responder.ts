@@ -1,5 +1,5 @@
 import { fits, HEAD_BYTES } from '../checks.ts'
-import { JSON_ARRAY, NO_BYTES, toBytes } from '../content.ts'
+import { JSON_ARRAY, NO_BYTES } from '../content.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Link } from '../link.ts'
 import { Batch, type PendingBatches } from './batch.ts'
@@ -51,7 +51,7 @@ export class Responder {
     this.limits = limits
     this.batches = batches
     this.effects = effects
-    this.batch = new Batch(limits, (now, items) => this.write(now, items))
+    this.batch = new Batch(limits, (now, items) => link.sendEncoded(now, encodeResponses(items)))
   }
 
   received(
@@ -114,16 +114,6 @@ export class Responder {
 
   private enqueue(now: number, id: number, body: OutgoingResponse): void {
     if (this.batch.add(now, { id, body }, 0)) this.batches.add(this.batch)
-  }
-
-  private write(now: number, items: readonly Numbered<OutgoingResponse>[]): void {
-    const { link } = this
-    if (link.version >= 3) link.sendEncoded(now, encodeResponses(items))
-    else {
-      for (const { id, body } of items) {
-        link.send(now, { type: 'response', id, outcome: body.outcome, ...toBytes(body) })
-      }
-    }
   }
 }
 

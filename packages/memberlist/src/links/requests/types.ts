@@ -24,7 +24,7 @@ export interface RequestHead {
    */
   readonly key: string | undefined
   readonly timeoutMs: number
-  /** Opaque text for the handler. Peers before version 3 get the request without it. */
+  /** Opaque text for the handler. */
   readonly headers?: string | undefined
 }
 

@@ -14,9 +14,6 @@ export interface Handshakes {
   readonly highest: number
 }
 
-/** The kinds of TLS handshake that releases up to 0.3 support. */
-export const FIRST_HANDSHAKES: Handshakes = { lowest: PRE_SHARED_KEY, highest: PRE_SHARED_KEY }
-
 /** Bun and Deno have no TLS with pre-shared keys. */
 const isNode = process.versions['bun'] === undefined && process.versions['deno'] === undefined
 

@@ -16,13 +16,7 @@ import type {
 import type { SubscriberEffects } from '../topics/subscriber.ts'
 import type { Publication } from '../topics/topic.ts'
 import type { LinkEnvironment, LinkPipe, LinkSockets } from './environment.ts'
-import {
-  commonHandshake,
-  FIRST_HANDSHAKES,
-  type Handshakes,
-  OWN_HANDSHAKES,
-  outdatedRuntime,
-} from './handshakes.ts'
+import { commonHandshake, type Handshakes, OWN_HANDSHAKES, outdatedRuntime } from './handshakes.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
@@ -73,10 +67,7 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
 export type LinkWarning =
   /** A member is in the cluster, but links to it cannot be opened, keep stalling or are too slow. */
   | 'links-blocked'
-  /**
-   * This member needs more links than the limit allows, or has more subscriptions than a peer with
-   * an earlier release accepts.
-   */
+  /** This member needs more links than the limit allows. */
   | 'links-crowded'
 
 /**
@@ -174,7 +165,10 @@ export class LinkNode {
           options.warn('links-blocked', slowText(peer, host, kbitPerSecond), host, port)
         },
         crowded: () => options.warn('links-crowded', crowdedText()),
-        outgrown: (peer) => options.warn('links-crowded', outgrownText(peer)),
+        outdated: (peer) => {
+          const { host, port } = this.addresses.get(peer) ?? {}
+          options.warn('links-blocked', outdatedText(peer), host, port)
+        },
       },
     )
   }
@@ -207,7 +201,7 @@ export class LinkNode {
   }
 
   /** Records the address at which a live member accepts links. */
-  present(name: string, host: string, port: number, theirs: Handshakes = FIRST_HANDSHAKES): void {
+  present(name: string, host: string, port: number, theirs: Handshakes = OWN_HANDSHAKES): void {
     const former = this.addresses.get(name)
     const handshake = commonHandshake(OWN_HANDSHAKES, theirs)
     if (former?.host !== host || former.port !== port || former.handshake !== handshake) {
@@ -290,13 +284,15 @@ export class LinkNode {
   }
 
   /**
-   * Returns an explanation if an encrypted link to this member cannot open because of outdated
-   * software. Either the member's hearsay release is too old, or our version of Bun or Deno is.
+   * Returns an explanation if no link to this member can open because of outdated software. Either
+   * the member's hearsay release is too old, or our version of Bun or Deno is.
    */
   incompatibility(name: string): string | undefined {
     const address = this.addresses.get(name)
-    if (address === undefined || this.secrets.offered[0].credentials === undefined) return undefined
-    if (address.handshake === undefined) return incompatibleText(name, address.host)
+    if (address === undefined) return undefined
+    if (this.links.connector.peers.get(name)?.outdatedInstanceId) return outdatedText(name)
+    if (this.secrets.offered[0].credentials === undefined) return undefined
+    if (address.handshake === undefined) return outdatedText(name)
     return this.isLost(name) ? outdatedRuntime() : undefined
   }
 
@@ -480,18 +476,10 @@ function crowdedText(): string {
   )
 }
 
-function outgrownText(peer: string): string {
-  const max = linkLimits.firstVersionSubscriptions.toLocaleString('en')
+function outdatedText(peer: string): string {
   return (
-    `${peer} runs an earlier release, which accepts only ${max} subscriptions from a process. ` +
-    'Its messages on our other topics do not arrive until it is upgraded.'
-  )
-}
-
-function incompatibleText(peer: string, host: string): string {
-  return (
-    `${peer} at ${host} runs hearsay 0.3 or earlier, which cannot open encrypted links with Bun or ` +
-    'Deno. Messages and requests do not reach it. Upgrade that process, or run this one on Node.'
+    `${peer} runs hearsay 0.10 or older, which is too old to link with this release. It gets no ` +
+    'messages, requests or keys from this process. Upgrade every process to 0.14 first, and only then to this release.'
   )
 }
 

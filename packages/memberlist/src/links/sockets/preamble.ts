@@ -63,7 +63,7 @@ export function linkSecret(key: Uint8Array | undefined, label: Uint8Array): Link
 
 /**
  * Builds a preamble, the first bytes of a connection. An unencrypted link always requests the
- * `PRE_SHARED_KEY` handshake, which every release accepts.
+ * `PRE_SHARED_KEY` handshake.
  */
 export function writePreamble(secret: LinkSecret, handshake = PRE_SHARED_KEY): Buffer {
   const named = secret.credentials === undefined ? PRE_SHARED_KEY : handshake

@@ -3,11 +3,7 @@ import type { LinkLimits } from '../limits.ts'
 import type { Link } from '../link.ts'
 import type { Subscription, Subscriptions } from './subscriptions.ts'
 
-export interface AnnouncerHooks {
-  announcement(now: number, subscription: Subscription): Announcement
-  /** Reports, once, that the peer accepts no more subscriptions. */
-  full(): void
-}
+type Announce = (now: number, subscription: Subscription) => Announcement
 
 /**
  * Announces our subscriptions to one peer, oldest first.
@@ -23,7 +19,7 @@ export class Announcer {
   private readonly link: Link
   private readonly subscriptions: Subscriptions
   private readonly limits: LinkLimits
-  private readonly hooks: AnnouncerHooks
+  private readonly announce: Announce
   /** We have sent the peer all our subscriptions up to this subscription id. */
   private sentId = 0
   /** The value of `sentId` before the latest batch of subscriptions was sent to the peer. */
@@ -43,13 +39,12 @@ export class Announcer {
    * new link. The peer then expects the rest of the list.
    */
   private isListing = true
-  private wasFull = false
 
-  constructor(link: Link, subscriptions: Subscriptions, limits: LinkLimits, hooks: AnnouncerHooks) {
+  constructor(link: Link, subscriptions: Subscriptions, limits: LinkLimits, announce: Announce) {
     this.link = link
     this.subscriptions = subscriptions
     this.limits = limits
-    this.hooks = hooks
+    this.announce = announce
   }
 
   /**
@@ -68,34 +63,24 @@ export class Announcer {
       this.beginList()
       return
     }
-    const isFirstVersion = link.version < 2
-    const room =
-      (isFirstVersion ? limits.firstVersionSubscriptions : limits.subscriptions) - this.sentCount
-    const next = this.subscriptions.after(this.sentId, Math.min(room, limits.subscriptionBatchSize))
-    const announcements = next.map((subscription) => this.hooks.announcement(now, subscription))
+    const next = this.subscriptions.after(this.sentId, limits.subscriptionBatchSize)
+    const announcements = next.map((subscription) => this.announce(now, subscription))
     const isBacklog = next.length > 1 && this.awaitedProbe > 0
     this.readId = this.sentId
     this.sentId = next.at(-1)?.id ?? this.sentId
     this.sentCount += next.length
     const hasMore = this.sentCount < this.subscriptions.size
-    // A peer with version 1 of the link protocol measures the round trip with every `subscriptions`
-    // frame. That measurement is only valid just after the link has opened. So such a peer gets
-    // that frame only for the initial list, and gets later subscriptions one by one.
-    if (this.isListing || (!isFirstVersion && (announcements.length > 1 || hasMore))) {
-      // Write straight to the connection. `link.send` would split a large frame into parts, and an
-      // `unsubscribe` could then overtake it.
+    if (this.isListing || announcements.length > 1 || hasMore) {
+      // The frame is never split into parts, because an `unsubscribe` could then overtake it.
       link.connection.send({ type: 'subscriptions', announcements, hasMore })
     } else
       for (const announcement of announcements) link.send(now, { type: 'subscribe', announcement })
-    this.isListing = hasMore && !isFirstVersion
+    this.isListing = hasMore
     this.sinceProbe += next.length
     if (isBacklog || this.sinceProbe >= limits.subscriptionBatchSize) {
       this.sinceProbe = 0
       this.awaitedProbe = link.probe(now)
     }
-    if (!hasMore || next.length < room || this.wasFull) return
-    this.wasFull = true
-    this.hooks.full()
   }
 
   /**
@@ -127,7 +112,7 @@ export class Announcer {
    * subscriptions.
    */
   private beginList(): void {
-    if (this.isListing || !this.link.keepsOrder || this.sentCount >= this.subscriptions.size) return
+    if (this.isListing || this.sentCount >= this.subscriptions.size) return
     this.isListing = true
     this.link.connection.send({ type: 'subscriptions', announcements: [], hasMore: true })
   }

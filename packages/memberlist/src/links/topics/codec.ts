@@ -1,5 +1,4 @@
-// Encodes and decodes the `runs` frame, which carries published messages from version 3 of the link
-// protocol on.
+// Encodes and decodes the `runs` frame, which carries published messages.
 //
 // A run is a batch of consecutive messages of one topic. In the frame, each run has a head, which
 // describes it, and a payload, which only the application can read. All heads come first:
@@ -38,10 +37,7 @@ export interface Messages {
   readonly form: number
   /** The payload. A string must be JSON text. */
   readonly data: Uint8Array | string
-  /**
-   * Opaque text for the subscriber. It is not sent to peers whose link protocol is older than
-   * version 3.
-   */
+  /** Opaque text for the subscriber. */
   readonly headers?: string | undefined
   /** The parsed value of `data`, if it arrived in a frame whose payloads are all JSON. */
   readonly parsed?: unknown

@@ -1,6 +1,6 @@
 import { encodeFrame } from '../frame.ts'
 import type { Link } from '../link.ts'
-import { decodeRuns, selectRuns } from './codec.ts'
+import { selectRuns } from './codec.ts'
 import type { LogEntry } from './log.ts'
 import type { LoggedRun, PeerSubscription } from './topic.ts'
 
@@ -8,10 +8,6 @@ import type { LoggedRun, PeerSubscription } from './topic.ts'
  * Sends a peer those message batches of a log entry that it subscribes to and does not have yet.
  */
 export function sendEntry(now: number, link: Link, entry: LogEntry): void {
-  if (link.version < 3) {
-    sendRunByRun(now, link, entry)
-    return
-  }
   const { runs, frame, segment } = entry
   const needed: number[] = []
   for (let index = 0; index < runs.length; index++) {
@@ -56,29 +52,4 @@ function prepare(now: number, link: Link, run: LoggedRun): PeerSubscription | un
   if (!subscription.hasPosition) sendPosition(now, subscription, undefined)
   if (!run.topic.isIndependent) link.lastSerial = run.serial
   return subscription
-}
-
-/**
- * Sends a log entry to a peer whose link protocol is older than version 3. Such a peer needs a
- * separate frame for each batch of messages. For version 1, some batches must also be split into
- * single messages.
- */
-function sendRunByRun(now: number, link: Link, { runs, frame }: LogEntry): void {
-  let decoded: ReturnType<typeof decodeRuns>
-  for (const [index, logged] of runs.entries()) {
-    const subscription = prepare(now, link, logged)
-    if (subscription === undefined) continue
-    decoded ??= decodeRuns(frame.subarray(4))
-    const run = decoded?.[index]
-    if (run === undefined) continue
-    const single = link.version < 2 ? logged.unbatch?.(run) : undefined
-    const { topicId } = run
-    const count = single === undefined ? run.count : 1
-    for (const [step, { form, data }] of (single ?? [run]).entries()) {
-      const first = run.first + step
-      if (single !== undefined && first <= subscription.after) continue
-      link.sendInOrder(now, encodeFrame({ type: 'run', topicId, first, count, form, data }))
-    }
-    subscription.after = logged.last
-  }
 }

@@ -33,7 +33,7 @@ const SWEEP_PER_TRIM = 5_000
  *
  * The order also holds across topics. To keep it, a new subscription skips the messages that are
  * older than the last one sent to that peer. There is no order across topics for a topic marked
- * `isIndependent`, or before version 5 of the link protocol.
+ * `isIndependent`.
  *
  * When memory runs short, we discard new subscriptions to topics on which we have not published. If
  * we later publish on a new topic, we reopen the link, and the peer announces all its subscriptions
@@ -81,7 +81,7 @@ export class Publisher {
 
   /** Appends one entry to the log. Returns the log's index record for each publication. */
   publish(now: number, publications: readonly Publication[]): LoggedRun[] {
-    const runs = publications.map(({ topic: name, count, unbatch, isIndependent = false }) => {
+    const runs = publications.map(({ topic: name, count, isIndependent = false }) => {
       const topic = this.topic(name)
       if (!topic.isUsed) this.scheduleReannouncements(now)
       topic.isIndependent = isIndependent
@@ -92,7 +92,6 @@ export class Publisher {
         serial: this.published,
         offset: this.log.end,
         publishedAt: now,
-        unbatch,
         headStart: 0,
         payloadStart: 0,
         next: undefined,
@@ -114,7 +113,7 @@ export class Publisher {
     const formerSerial = this.formerSerial(link)
     const isSince = ({ publishedAt, serial }: LoggedRun): boolean =>
       publishedAt >= now - elapsedMs - (serial > formerSerial ? link.roundTripMs : link.allowanceMs)
-    const isOrdered = link.keepsOrder && !topic.isIndependent
+    const isOrdered = !topic.isIndependent
     const lastSerial = isOrdered ? link.lastSerial : 0
     const beginning = topic.begin((run) =>
       have === undefined ? isSince(run) && run.serial > lastSerial : run.last > have,
@@ -123,10 +122,7 @@ export class Publisher {
     // Treat that message as sent on this link. Otherwise a later subscription could replay older
     // messages, which would arrive out of order.
     if (isOrdered && have !== undefined) link.lastSerial = Math.max(lastSerial, beginning.serial)
-    // Continue after the last message that the peer has (`have`), even if that is in the middle of
-    // a batch. This can happen because version 1 of the link protocol splits batches into single
-    // messages.
-    const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
+    const { after } = beginning
     const { byId, overrun } = this.subscriptionsOf(link)
     const missed = after === have ? 0 : after
     const subscription = { topic, link, overrun, id, after, missed, hasPosition: false }
@@ -160,7 +156,7 @@ export class Publisher {
   pump(now: number, link: Link, besideBytes: number): void {
     // The peer is still sending its subscriptions. Wait for the rest, since they may need older
     // messages, which must be sent first.
-    if (link.isAnnouncing && link.keepsOrder) return
+    if (link.isAnnouncing) return
     const { log } = this
     const waitingBytes = this.limits.waitingBytes + besideBytes
     while (link.cursor < log.end && !link.lanes.isBehind && hasRoom(link, waitingBytes)) {

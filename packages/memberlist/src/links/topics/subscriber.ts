@@ -28,10 +28,6 @@ export type GapReason =
 export interface SubscriberEffects {
   deliver(topic: string, from: string, run: Run): void
   gap(topic: string, from: string, reason: GapReason): void
-  /**
-   * Reports a peer that runs an earlier release, and so accepts fewer subscriptions than we have.
-   */
-  outgrown?(peer: string): void
 }
 
 /** The factor by which a publisher's clock may run faster than ours. */
@@ -64,15 +60,8 @@ export class Subscriber {
    * the open link, and then the id that the peer gave the topic.
    */
   private readonly incoming = new Map<Link, SegmentedMap<number, Progress>>()
-  /**
-   * The `Announcer` that sends our subscriptions to each peer. It is normally dropped when the link
-   * closes. If the peer could not accept all our subscriptions, we keep the announcer to remember
-   * the topics that were left out. Should that peer fail, we report possibly missed messages on
-   * those topics.
-   */
-  private readonly announcers = new WeakMap<Peer, Announcer>()
-  /** The peers that cannot accept all our subscriptions. */
-  private readonly outgrown = new WeakSet<Peer>()
+  /** The `Announcer` that sends our subscriptions on each open link. */
+  private readonly announcers = new Map<Link, Announcer>()
   /**
    * The publishing processes whose message numbers we forgot during a long absence, by instance id.
    * The value is the time at which the process reconnected, or undefined until it does. We do not
@@ -102,7 +91,7 @@ export class Subscriber {
       throw new MemberlistError('ERR_TOO_LARGE', text)
     }
     this.subscriptions.add(now, topic)
-    for (const link of this.incoming.keys()) this.announce(now, link)
+    for (const announcer of this.announcers.values()) announcer.advance(now)
   }
 
   /**
@@ -111,8 +100,8 @@ export class Subscriber {
    */
   confirm(now: number, wantedId: number): number {
     let id = wantedId
-    for (const { peer } of this.incoming.keys()) {
-      id = Math.min(id, this.announcers.get(peer)?.confirm(now, wantedId) ?? id)
+    for (const announcer of this.announcers.values()) {
+      id = Math.min(id, announcer.confirm(now, wantedId))
     }
     return id
   }
@@ -124,34 +113,28 @@ export class Subscriber {
       this.release(peer, progress.get(subscription))
       progress.delete(subscription)
     }
-    for (const { peer } of this.incoming.keys()) {
-      this.announcers.get(peer)?.withdraw(now, subscription)
-    }
+    for (const announcer of this.announcers.values()) announcer.withdraw(now, subscription)
   }
 
   opened(now: number, link: Link): void {
-    const { peer, instanceId } = link
+    const { instanceId } = link
     const { forgotten } = this
     if (forgotten.has(instanceId)) forgotten.set(instanceId, forgotten.get(instanceId) ?? now)
-    const announcer = new Announcer(link, this.subscriptions, this.limits, {
-      announcement: (then, subscription) => this.announcement(then, link, subscription),
-      full: () => {
-        this.outgrown.add(peer)
-        this.effects.outgrown?.(peer.name)
-      },
-    })
+    const announcer = new Announcer(link, this.subscriptions, this.limits, (then, subscription) =>
+      this.announcement(then, link, subscription),
+    )
     this.incoming.set(link, new SegmentedMap())
-    this.announcers.set(peer, announcer)
+    this.announcers.set(link, announcer)
     announcer.advance(now)
   }
 
-  announce(now: number, { peer }: Link): void {
-    this.announcers.get(peer)?.advance(now)
+  announce(now: number, link: Link): void {
+    this.announcers.get(link)?.advance(now)
   }
 
   closed(link: Link): void {
     this.incoming.delete(link)
-    if (!this.outgrown.has(link.peer)) this.announcers.delete(link.peer)
+    this.announcers.delete(link)
   }
 
   /**
@@ -198,21 +181,21 @@ export class Subscriber {
 
   /**
    * Reports a gap (possibly missed messages) on each of our subscribed topics that the peer has
-   * published on. If the peer has no link, this also covers the subscriptions that it could not
-   * accept.
+   * published on.
    */
   lost(now: number, peer: Peer, reason: GapReason): void {
     this.reportGaps(now, peer, this.progress.get(peer)?.keys(), reason)
-    if (peer.link === undefined) this.reportUnannounced(now, peer)
   }
 
   /**
    * Handles a peer's `bye`. The peer has sent all its messages, but only on the topics that we had
    * announced to it. On our other topics, we report that messages may be missing.
    */
-  receivedBye(now: number, peer: Peer): void {
-    this.reportUnannounced(now, peer)
-    this.forget(peer)
+  receivedBye(now: number, link: Link): void {
+    const unannounced = this.announcers.get(link)?.unannounced
+    this.announcers.delete(link)
+    this.reportGaps(now, link.peer, unannounced?.values(), 'missed')
+    this.forget(link.peer)
   }
 
   /** Forgets the message numbers of a peer that has restarted or is gone for good. */
@@ -231,13 +214,6 @@ export class Subscriber {
     const [oldest] = forgotten.keys()
     if (forgotten.size > this.limits.forgottenPeers) forgotten.delete(oldest)
     this.forget(peer)
-  }
-
-  private reportUnannounced(now: number, peer: Peer): void {
-    const unannounced = this.announcers.get(peer)?.unannounced
-    this.announcers.delete(peer)
-    this.outgrown.delete(peer)
-    this.reportGaps(now, peer, unannounced?.values(), 'missed')
   }
 
   private reportGaps(

@@ -1,21 +1,9 @@
-import type { Bytes } from '../content.ts'
 import type { Link } from '../link.ts'
-import type { Messages, Run, RunPosition } from './codec.ts'
-
-/**
- * Splits a batch into single messages, encoded so that a peer with version 1 of the link protocol
- * can read them.
- */
-export type Unbatch = (run: Run) => readonly Bytes[]
+import type { Messages, RunPosition } from './codec.ts'
 
 /** A batch of messages that the application publishes on one topic. */
 export interface Publication extends Messages {
   readonly topic: string
-  /**
-   * Splits the batch into single messages for peers with version 1 of the link protocol. It is
-   * required if such peers cannot read the batch's encoding.
-   */
-  readonly unbatch?: Unbatch | undefined
   /**
    * Whether the topic's messages need no ordering relative to other topics. All publications on one
    * topic must have the same value.
@@ -40,7 +28,6 @@ export interface LoggedRun extends RunPosition {
   /** The offset of the log entry that contains the batch. */
   readonly offset: number
   readonly publishedAt: number
-  readonly unbatch: Unbatch | undefined
   /** The next batch of the same topic in the log. */
   next: LoggedRun | undefined
 }

@@ -13,7 +13,7 @@ import { Subscriber, type SubscriberEffects } from './subscriber.ts'
 import type { Publication } from './topic.ts'
 
 type TopicFrame = FrameOf<
-  'subscriptions' | 'subscribe' | 'unsubscribe' | 'position' | 'run' | 'runs' | 'backlog'
+  'subscriptions' | 'subscribe' | 'unsubscribe' | 'position' | 'runs' | 'backlog'
 >
 
 /** The approximate size of the header that each batch of messages has in a frame. */
@@ -82,7 +82,7 @@ export class LinkTopics {
    */
   setBacklog(now: number, name: string, hasBacklog: boolean): void {
     const link = this.connector.peers.get(name)?.link
-    if (link === undefined || link.version < 2 || link.sentBacklog === hasBacklog) return
+    if (link === undefined || link.sentBacklog === hasBacklog) return
     link.sentBacklog = hasBacklog
     link.send(now, { type: 'backlog', hasBacklog })
   }
@@ -92,8 +92,6 @@ export class LinkTopics {
     switch (frame.type) {
       case 'runs':
         return this.subscriber.received(link, frame.runs)
-      case 'run':
-        return this.subscriber.received(link, [frame])
       case 'subscriptions':
         link.receivedSubscriptions(now, frame.hasMore)
         for (const each of frame.announcements) this.publisher.subscribe(now, link, each)
