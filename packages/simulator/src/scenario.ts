@@ -1,6 +1,6 @@
 import type { Settings } from '@hearsay/memberlist'
+import type { Rules } from '@hearsay/memberlist/engine'
 import type { Network, Range } from '@hearsay/virtual'
-import type { ScenarioRules } from './deprecated.ts'
 
 export type { Burst, Delay, Network, Range } from '@hearsay/virtual'
 
@@ -178,7 +178,7 @@ export interface Scenario {
   readonly nodes: number
   readonly profile: 'lan' | 'wan' | 'local'
   readonly settings: Partial<Settings>
-  readonly rules: ScenarioRules
+  readonly rules: Rules
   /**
    * How streams are simulated. `bytes` encodes them as on a real network, so their sizes are
    * realistic. `messages` skips compression, and counts the size of the plain message.

@@ -9,7 +9,7 @@ import { Writer } from './writer.ts'
 // In a packet:    user = 08 payload          the rest of the message; may be empty
 // On a stream:    user = 08 map payload
 //   UserMsgLen  int      the length of the payload
-//   Sender      str      the sender's name; our extension since 0.8, which other members skip
+//   Sender      str      the sender's name; our extension, which Go members skip
 const LENGTH = 0
 const SENDER = 1
 const fields = new Fields('UserMsgLen', 'Sender')

@@ -5,7 +5,6 @@ import { resolveSettings } from '@hearsay/memberlist/internal'
 import { defaultNetwork } from '@hearsay/virtual'
 import type { z } from 'zod'
 import { calls } from '../calls.generated.ts'
-import { currentRules, type ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
 import { namedScenarios } from '../scenarios/all.ts'
 import type { ScenarioRequest } from '../scenarios/named-scenario.ts'
@@ -77,7 +76,7 @@ export function checkScenario(scenario: Scenario, source: string): void {
   if (problem !== undefined) throw new ScenarioError(`${source}: ${problem}`)
 }
 
-export function ruleSetOf(name: keyof typeof namedRules): ScenarioRules {
+export function ruleSetOf(name: keyof typeof namedRules): Rules {
   return namedRules[name]
 }
 
@@ -126,7 +125,7 @@ function vary(file: VariantFile, over: Over): Scenario {
 
 function rulesOf(given: ScenarioFile['rules']): Rules {
   if (given === undefined) return ourRules
-  return typeof given === 'string' ? namedRules[given] : currentRules({ ...ourRules, ...given })
+  return typeof given === 'string' ? namedRules[given] : { ...ourRules, ...given }
 }
 
 function checkSettings({ profile, settings }: Scenario, source: string): void {

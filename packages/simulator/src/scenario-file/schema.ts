@@ -2,7 +2,6 @@ import { type SettingDefinition, settingDefinitions } from '@hearsay/memberlist'
 import { ourRules } from '@hearsay/memberlist/engine'
 import { z } from 'zod'
 import { checkerNames } from '../checkers/all.ts'
-import { deprecatedRules } from '../deprecated.ts'
 import { namedScenarios } from '../scenarios/all.ts'
 import { networkSchema } from './network.ts'
 import { durationMs, flag, oneOf, share, text, whole } from './primitives.ts'
@@ -29,10 +28,7 @@ const settings = z
   .meta({ id: 'settings' })
 
 const ruleSwitches = z.strictObject(
-  Object.fromEntries([
-    ...Object.keys(ourRules).map((name) => [name, flag.optional()] as const),
-    ...deprecatedRules.map((name) => [name, flag.optional().meta({ deprecated: true })] as const),
-  ]),
+  Object.fromEntries(Object.keys(ourRules).map((name) => [name, flag.optional()] as const)),
 )
 
 const nodes = whole(2, 100_000).describe('The initial number of members.')

@@ -1,8 +1,8 @@
 import type { Settings } from '@hearsay/memberlist'
+import type { Rules } from '@hearsay/memberlist/engine'
 import { ourRules } from '@hearsay/memberlist/engine'
 import { defaultNetwork } from '@hearsay/virtual'
 import { calls } from '../calls.generated.ts'
-import type { ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
 
 /** The parameters of a named scenario. */
@@ -10,7 +10,7 @@ export interface ScenarioRequest {
   readonly nodes: number
   readonly profile: Scenario['profile']
   readonly settings: Partial<Settings>
-  readonly rules?: ScenarioRules | undefined
+  readonly rules?: Rules | undefined
   readonly network?: Partial<Network> | undefined
   /** How long faults last, in virtual ms. Default: `NamedScenario.forMs`. */
   readonly forMs?: number | undefined

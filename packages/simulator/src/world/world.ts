@@ -4,7 +4,6 @@ import { resolveSettings } from '@hearsay/memberlist/internal'
 import type { PacketSecurity } from '@hearsay/memberlist/wire'
 import { EventQueue, type Host, type VirtualMachine, VirtualNetwork } from '@hearsay/virtual'
 import type { Checked, Checker } from '../checkers/checker.ts'
-import { currentRules } from '../deprecated.ts'
 import { inTheClear } from '../messages.ts'
 import type { Observer, Violation } from '../run.ts'
 import type { CheckerName, Scenario } from '../scenario.ts'
@@ -98,7 +97,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
   constructor({ scenario, seed, capacity, lengthMs, observe }: WorldOptions) {
     this.scenario = scenario
     this.seed = seed
-    this.rules = currentRules(scenario.rules)
+    this.rules = scenario.rules
     this.capacity = capacity
     this.observe = observe
     this.settings = settingsOf(scenario)

@@ -175,8 +175,8 @@ export class Snapshots {
   }
 
   /**
-   * Finds a stream's sender by name. Go and releases before 0.8 send no name, and connect from any
-   * port, so they are identified by host.
+   * Finds a stream's sender by name. A Go member sends no name, and connects from any port, so it is
+   * identified by host.
    */
   private senderOfStream(host: string, given: Uint8Array | undefined): KnownMember | undefined {
     const name = given ?? this.peersByHost().get(host)?.name.bytes
