@@ -13,12 +13,10 @@ import { HearsayError, messageOf } from '../common/errors.ts'
 //        "\0" and an index            an attached byte array
 //        "\0d" and milliseconds       a Date
 //        "\0n" and digits             a bigint
-//        "\0f" and the number's name  NaN or an infinity (releases up to 0.6 read it as undefined)
+//        "\0f" and the number's name  NaN or an infinity
 //      An application's string that begins with \0 is escaped with a second \0.
 //   3  `count` Uint8Arrays, each with its length
 //   4  a JSON array of `count` values, marked as in form 2, but without bytes
-//
-// Forms 3 and 4 go only to peers that speak version 2 of the link protocol.
 
 export const JSON_VALUES = 0
 export const BYTES = 1

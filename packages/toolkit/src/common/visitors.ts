@@ -1,6 +1,6 @@
 // A visitor is a CLI command that found no agent to talk to, and therefore joins the cluster
 // briefly itself. It holds no state, so its failure does no harm. Other members recognize a visitor
-// only by its name. Release 0.4 gives its visitors names of the same form.
+// only by its name.
 
 /** @param id eight hexadecimal digits */
 export function visitorName(id: string): string {

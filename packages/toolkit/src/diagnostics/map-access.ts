@@ -34,8 +34,7 @@ export interface MapAnswer {
 
 /**
  * A member's reply about one map. `hasMaps` means that the member is ready and has a replica of the
- * maps. `isOpen` means that its application has opened this map. Releases up to 0.10 also count an
- * operator's request.
+ * maps. `isOpen` means that its application has opened this map.
  */
 interface MapStatus {
   readonly hasMaps: boolean
@@ -94,7 +93,7 @@ export class MapAccess {
     const member = await this.find(request.map, timeoutMs, ({ hasMaps }) => hasMaps)
     if (member === undefined) {
       const message =
-        'No process of the application answered, so the maps were neither read nor changed. Releases before 0.4 do not know this request.'
+        'No process of the application answered, so the maps were neither read nor changed.'
       throw new HearsayError('ERR_NO_HANDLER', message)
     }
     // Add a second to the timeout, because a write waits that long for another process to confirm

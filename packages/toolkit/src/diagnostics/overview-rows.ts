@@ -101,9 +101,9 @@ export interface HeldLock extends LeaseRow {
   readonly token: string | undefined
 }
 
-/** A singleton as it is sent to other members. Release 0.4 does not send `failedStarts`. */
+/** A singleton as it is sent to other members. */
 export interface HeldSingleton extends LeaseRow {
-  readonly failedStarts?: number | undefined
+  readonly failedStarts: number
 }
 
 /**
@@ -165,7 +165,7 @@ const isObject = fields<ObjectOverview>({
 export const isReport = fields<Report>({
   locks: list(fields({ ...held, token: where(text, (token) => /^\d+$/.test(token)) })),
   waiting: list(fields({ name: text, waiting: amount })),
-  singletons: list(fields({ ...held, failedStarts: optional(amount) })),
+  singletons: list(fields({ ...held, failedStarts: amount })),
   objects: list(isObject),
   jobs: list(fields({ name: text, runs: list(isRun) })),
   // A later release may have more lists.

@@ -118,9 +118,7 @@ class MergedReports {
     for (const { name, waiting } of report.waiting) {
       this.waiting.set(name, (this.waiting.get(name) ?? 0) + waiting)
     }
-    for (const { name, holder, heldMs, failedStarts = 0 } of report.singletons) {
-      // Apply the `troubled` filter again, because release 0.4 ignores it for singletons.
-      if (this.query.troubled && failedStarts === 0) continue
+    for (const { name, holder, heldMs, failedStarts } of report.singletons) {
       const known = this.singletons.get(name)
       const isBetter = known?.holder === undefined || heldMs > known.heldMs
       if (isBetter) this.singletons.set(name, { name, holder, heldMs, failedStarts })

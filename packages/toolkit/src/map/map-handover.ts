@@ -104,7 +104,7 @@ export class MapHandover {
    */
   private async transferTo(name: string): Promise<Outcome> {
     if (!(await this.store.handOver(name))) return 'stalled'
-    if (this.node.capabilities.lacks(name, 'mapStays')) return 'kept'
+    if (this.node.view.isAgent(name)) return 'kept'
     try {
       const stays = await this.node.requests.request(name, STAYS, undefined, {
         timeoutMs: STAYS_TIMEOUT_MS,

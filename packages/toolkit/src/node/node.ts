@@ -23,7 +23,6 @@ import { Shutdown } from './lifecycle/shutdown.ts'
 import { Lag } from './load/lag.ts'
 import { Memory } from './load/memory.ts'
 import { Slices } from './load/slices.ts'
-import { Capabilities } from './members/capabilities.ts'
 import { Exits } from './members/exits.ts'
 import { Goodbyes } from './members/goodbyes.ts'
 import type { MemberState } from './members/member-state.ts'
@@ -78,10 +77,7 @@ export class ClusterNode {
   readonly failures: Failures
   readonly minimum: number
   readonly drainTimeoutMs: number
-  /**
-   * The `leaseMs` option, or its default. Without a coordinator, a lease lasts this long. It may be
-   * shorter while processes of release 0.1 or 0.2 are running.
-   */
+  /** The `leaseMs` option, or its default. Without a coordinator, a lease lasts this long. */
   readonly leaseMs: number
   /**
    * A random id that distinguishes this process from earlier or later processes with the same name.
@@ -97,7 +93,6 @@ export class ClusterNode {
   readonly pubsub: PubSub
   readonly requests: Requests
   readonly state: MemberState
-  readonly capabilities: Capabilities
   readonly view: View
   readonly exits: Exits
   /** Notified when the view or the phase has changed. */
@@ -179,7 +174,6 @@ export class ClusterNode {
       this.pubsub.unknownSubscribers.delete(member)
       this.view.reset(member)
     })
-    this.capabilities = new Capabilities(this.state)
     this.view = new View(this)
     this.view.changes.add(() => this.changed.notify())
     this.membership.present.add((member) => {
@@ -348,6 +342,7 @@ export class ClusterNode {
    * Starts the features. This makes the node a process of the application, as opposed to an agent.
    */
   async start(): Promise<void> {
+    this.view.start()
     await Promise.all(this.all.map(async (each) => await each.start?.()))
     this.isStarted = true
     this.cancelHealthTimer = every(this.clock, HEALTH_INTERVAL_MS, () => this.updateHealth())
@@ -420,7 +415,7 @@ export class ClusterNode {
    */
   private get bye(): Bye {
     const names = this.membership.peers.map(({ name }) => name)
-    const to = names.filter((name) => this.capabilities.has(name, 'leases'))
+    const to = names.filter((name) => this.view.isProcess(name))
     return { instanceId: this.instanceId, to }
   }
 

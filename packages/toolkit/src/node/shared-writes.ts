@@ -2,6 +2,7 @@ import { anything } from '../common/shapes.ts'
 import { Condition, nextTurn, within } from '../common/timing.ts'
 import { WarningInterval } from '../common/warning-interval.ts'
 import { listNames } from './health.ts'
+import { announceFor014 } from './members/announcements.ts'
 import type { ClusterNode } from './node.ts'
 
 /** Tracks whether this process's writes to replicated data have reached the other members. */
@@ -91,7 +92,7 @@ export class SharedWrites {
   attach(barrier: WriteBarrier): void {
     this.barrier = barrier
     this.node.requests.handle(FETCH, anything, (_data, { from }) => barrier.handOver(from))
-    this.node.capabilities.announce('writeNotices')
+    announceFor014(this.node.state, 'maps')
   }
 
   get mark(): number {
@@ -132,7 +133,7 @@ export class SharedWrites {
    * Gives up with a warning on a member that does not answer in time.
    */
   async passOn(lease: string, mark: number): Promise<void> {
-    const { capabilities, clock, membership, requests } = this.node
+    const { clock, membership, requests, view } = this.node
     const { barrier, unconfirmed } = this
     if (barrier === undefined) return
     for (const name of unconfirmed.keys()) if (!this.mayLack(name)) unconfirmed.delete(name)
@@ -143,7 +144,7 @@ export class SharedWrites {
     // A notice tells a slow member to fetch our writes, but this process may exit before that
     // fetch. So send notices only after another member has confirmed the writes. The slow member
     // can then fetch them from that member.
-    const copies = receipts.filter(([name]) => capabilities.has(name, 'writeNotices'))
+    const copies = receipts.filter(([name]) => view.isProcess(name))
     const isCopied = anyHolds(
       copies.map(async ([name, receipt]) => (await receipt) && membership.get(name) !== undefined),
     )
@@ -172,8 +173,8 @@ export class SharedWrites {
    */
   private async notify(name: string, receipt: Promise<boolean>, until: number): Promise<boolean> {
     const { lagging } = this
-    const { capabilities, clock, instanceId, membership } = this.node
-    if (capabilities.lacks(name, 'writeNotices')) return false
+    const { clock, instanceId, membership, view } = this.node
+    if (view.isAgent(name)) return false
     const changed = new Condition(clock)
     let outcome: 'confirmed' | 'noted' | undefined
     const settle = (reached: typeof outcome): void => {
@@ -222,11 +223,11 @@ export class SharedWrites {
    * members, since one of them has confirmed the writes.
    */
   private async fetchWritesOf(writer: string): Promise<void> {
-    const { capabilities, membership } = this.node
+    const { membership, view } = this.node
     if (await this.fetchFrom(writer)) return
     const others = membership.peers
       .map(({ name }) => name)
-      .filter((name) => name !== writer && !capabilities.lacks(name, 'writeNotices'))
+      .filter((name) => name !== writer && !view.isAgent(name))
     const fetched = await Promise.all(others.map((name) => this.fetchFrom(name)))
     if (this.node.isClosed || (fetched.length > 0 && !fetched.includes(false))) return
     this.warn(

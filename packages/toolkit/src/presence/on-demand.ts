@@ -27,7 +27,7 @@ const CHANGED = 'hearsay:presence:changed'
 const isChanged = tuple(text, either(isChange, oneOf(null)))
 /**
  * In place of a presence's name, which is never empty, this says that the reader may have missed
- * changes in every presence. Releases up to 0.13 ignore such a notice.
+ * changes in every presence.
  */
 const EVERY = ''
 const RETRY_MS = 1_000

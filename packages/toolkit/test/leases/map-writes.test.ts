@@ -132,15 +132,10 @@ describe.each([false, true])(
       },
     )
 
-    it('a lock holder delays its release until its map writes reach the blocked process, if that process runs an older hearsay version or is the only peer', async () => {
+    it('a lock holder delays its release until its map writes reach the blocked process, if that process is the only peer', async () => {
       const { network, all, first, timed } = await setUp({ hasCoordinator })
       const write = () => void first.map('m').set('k', 1)
-      all[4].node.state.set('write-notices', undefined)
-      await network.advance(100)
-      all[4].block(1_100)
-      expect(await timed(write)).toBeGreaterThan(900)
       for (const each of all.slice(0, 3)) await each.stop()
-      all[4].node.capabilities.announce('writeNotices')
       await network.advance(5_000)
       expect(
         await timed(() => {

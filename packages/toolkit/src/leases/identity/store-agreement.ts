@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { fields, flag, optional, text } from '../../common/shapes.ts'
 import { every, oncePerTurn, sleep } from '../../common/timing.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
+import { STORE_IDENTITY_FOR_0_14 } from '../../node/members/announcements.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { attempt } from '../store/attempt.ts'
@@ -229,8 +230,7 @@ export class StoreAgreement {
     const id = record.id + (this.isCopy ? COPY : '')
     const yields =
       this.isCopy || [self, ...others, ...this.unlinked(record)].sort(byPrecedence)[0].id !== id
-    // 0.14 compares its store only with that of a process that announces `answersTrials`.
-    const own = { id, location, yields, answersTrials: true, ...(server && { server }) }
+    const own = { id, location, yields, ...STORE_IDENTITY_FOR_0_14, ...(server && { server }) }
     const hadOtherStoreUsers = this.otherStoreUsers.length > 0
     this.otherStoreUsers = others.filter((each) => each.id !== id)
     if (former?.yields) this.yieldedAt = node.clock.now()

@@ -81,8 +81,7 @@ export class Driver implements Feature, Host {
   }
 
   start(): void {
-    const { capabilities, clock } = this.node
-    capabilities.announce('epochs')
+    const { clock } = this.node
     this.watchMessages()
     this.watchEpochs()
     this.watchMembers()
@@ -244,7 +243,7 @@ export class Driver implements Feature, Host {
    * Keeps the process list current, and lets the lease state machine react to changes in that list.
    */
   private watchMembers(): void {
-    const { capabilities, clock, state, view } = this.node
+    const { clock, state, view } = this.node
     const { processes } = this
     const reconsider = (): void => this.run((machine) => machine.reconsider())
     const reconsiderSoon = oncePerTurn(clock, reconsider)
@@ -252,7 +251,7 @@ export class Driver implements Feature, Host {
       processes.invalidate()
       reconsiderSoon()
     }
-    capabilities.watch('epochs', listAgain)
+    view.watchProcesses(listAgain)
     state.watch(STAYS, flag, listAgain)
     view.changes.add(reconsider)
     view.provisional.began.add((name) => processes.beginProvisionalFailure(name))
@@ -285,14 +284,14 @@ export class Driver implements Feature, Host {
   }
 
   private noteEnded(name: string, instanceId: string): void {
-    const { capabilities, membership, self } = this.node
+    const { membership, self, view } = this.node
     this.run((machine) => machine.onEnded(processId(name, instanceId)))
     // Forward the departed process's `bye` message, which confirms that it has ended, to the
     // acceptors (the processes that vote on leases). An acceptor that had no link to the process
     // has only heard from gossip that it left. That acceptor needs the confirmation to free the
     // process's leases before they expire.
     const acceptors = (this.machine.epochs.current?.acceptors ?? []).map(nameOf)
-    const to = acceptors.filter((each) => each !== self.name && capabilities.has(each, 'epochs'))
+    const to = acceptors.filter((each) => each !== self.name && view.isProcess(each))
     membership.passOn({ name, instanceId, to })
   }
 

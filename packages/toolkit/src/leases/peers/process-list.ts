@@ -100,13 +100,12 @@ export class ProcessList {
   }
 
   private list(): Peer[] {
-    const { capabilities, view, state, membership, self } = this.node
+    const { view, state, membership, self } = this.node
     const joined = new Map(view.joined.map((each) => [each.name, each]))
     const others = membership.peers.map(({ name }) => name).sort()
     const names = [...new Set([...joined.keys(), ...others, self.name])]
     // Agents have links and a member state too, but take no part in the vote.
-    const isListed = (name: string): boolean =>
-      !capabilities.lacks(name, 'epochs') && !this.provisional.has(name)
+    const isListed = (name: string): boolean => !view.isAgent(name) && !this.provisional.has(name)
     const listed = names.filter(isListed).map((name) => ({
       id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
       host: membership.get(name)?.host ?? '',

@@ -1,6 +1,7 @@
 import { every, nextTurn, sleep, within } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
+import { announceFor014 } from '../../node/members/announcements.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
@@ -127,7 +128,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   }
 
   start(): void {
-    this.peers.announce()
+    announceFor014(this.node.state, this.kind.name)
     this.handover.announce()
     this.node.view.changes.add(() => this.handover.run())
     this.node.view.changes.add(() => this.recovery.run())

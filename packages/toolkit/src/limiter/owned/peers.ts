@@ -69,13 +69,6 @@ export class OwnerPeers {
     return owner === this.node.self.name ? undefined : owner
   }
 
-  announce(): void {
-    const { capabilities } = this.node
-    capabilities.announce(`${this.scope.name}Asks`)
-    capabilities.announce(`${this.scope.name}Remembers`)
-    capabilities.announce('limiterNumbers')
-  }
-
   /**
    * The other processes that run this algorithm, as their handover progress shows. They remember
    * the last count that they saw for each key, and so are sent notices about keys.

@@ -98,9 +98,8 @@ export class Exits {
   }
 
   /**
-   * Handles a goodbye that reports no unfinished work. A peer on release 0.5 may forward such a
-   * goodbye too early, because it does not wait for the exit. So ignore it if the process itself
-   * has reported unfinished work on its link.
+   * Handles a goodbye that reports no unfinished work. It may have been forwarded by a peer, so the
+   * process's own report of unfinished work on its link overrides it.
    */
   private bye(name: string, instanceId: string): void {
     if (this.watches.get(instanceId) !== 'link') this.ended.emit(name, instanceId, false)

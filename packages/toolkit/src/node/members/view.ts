@@ -11,6 +11,8 @@ import { ownerOf, ownersOf } from './rendezvous.ts'
 // These ids of member state entries are part of the wire protocol.
 const RANK = 'ready'
 const LEAVING = 'ends'
+/** Set by the processes of the application, and not by agents. */
+const PROCESS = 'lease-epochs'
 /**
  * The id of a member state entry that means "I have joined, but a short network outage may be
  * hiding older processes from me". The process removes the entry once it is sure that no older
@@ -116,6 +118,26 @@ export class View {
     const names = new Set([...joined, ...this.node.membership.peers].map(({ name }) => name))
     for (const name of this.provisional.staying) names.add(name)
     return [...names].filter((name) => !this.isLeaving(name))
+  }
+
+  /** Whether the member's state has arrived, and shows a process of the application. */
+  isProcess(name: string): boolean {
+    return this.node.state.get(name, PROCESS) !== undefined
+  }
+
+  /** Whether the member's state has arrived, and shows an agent. */
+  isAgent(name: string): boolean {
+    return this.node.state.instanceOf(name) !== undefined && !this.isProcess(name)
+  }
+
+  /** Calls the listener when a member turns out to be a process of the application. */
+  watchProcesses(listener: () => void): void {
+    this.node.state.watch(PROCESS, anything, listener)
+  }
+
+  /** Announces that this member is a process of the application. */
+  start(): void {
+    this.node.state.set(PROCESS, true)
   }
 
   /** Announces that this process has joined, with a rank that makes it the youngest. */
