@@ -28,7 +28,8 @@ export function agentWith(...flags: string[]): Program {
     start: (directory, port) => {
       const child = start(process.execPath, [
         ...[cli, 'agent', '--bind', '127.0.0.1:0', '--http', `127.0.0.1:${port}`],
-        ...['--name', `agent-${port}`, ...(directory === '' ? [] : ['--data-dir', directory])],
+        ...['--name', `agent-${port}`],
+        ...(directory === '' ? ['--in-memory'] : ['--data-dir', directory]),
         ...flags,
       ])
       child.stdout?.resume()

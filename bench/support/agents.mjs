@@ -41,6 +41,7 @@ export async function startAgent(name, flags, profile = undefined, ports = {}) {
     'error',
     '-o',
     'ndjson',
+    ...(flags.includes('--data-dir') ? [] : ['--in-memory']),
     ...flags,
   ]
   const child = spawn(process.execPath, [...profiling, program, ...words], {

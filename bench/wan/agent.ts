@@ -21,7 +21,7 @@ export class Agent {
     this.http = `${site.controlHost}:${4_100 + number}`
     this.child = startAt(site, [
       ...[process.execPath, program, 'agent', '--name', `node-${number}`, '--log-level', 'error'],
-      ...['--bind', this.gossip, '--http', this.http, ...flags],
+      ...['--bind', this.gossip, '--http', this.http, '--in-memory', ...flags],
     ])
   }
 

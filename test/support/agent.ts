@@ -21,13 +21,21 @@ export class Agent extends Process {
   gossip = ''
   http = ''
 
-  /** It takes free ports on loopback, or the default gossip port of its host, unless `flags` differ. */
+  /**
+   * It takes free ports on loopback, or the default gossip port of its host, unless `flags` differ.
+   * Without a data directory it takes writes in memory, unless `env` unsets HEARSAY_IN_MEMORY.
+   */
   constructor(flags: readonly string[] = [], options: AgentOptions = {}) {
     const { host, hearsay = hearsayOf() } = options
-    const bind = host === undefined ? '127.0.0.1:0' : `${host.address}:7946`
-    const addresses = ['--bind', bind, '--http', `${host?.address ?? '127.0.0.1'}:0`]
-    const command = [...hearsay, 'agent', '--output', 'ndjson', ...addresses, ...flags]
-    super(command, { name: 'agent', ...options })
+    const defaults = [
+      ['--output', 'ndjson'],
+      ['--bind', host === undefined ? '127.0.0.1:0' : `${host.address}:7946`],
+      ['--http', `${host?.address ?? '127.0.0.1'}:0`],
+    ].filter(([flag]) => !flags.includes(flag))
+    // Release 0.14 ignores the variable, but would refuse the flag.
+    const store = flags.includes('--data-dir') ? {} : { HEARSAY_IN_MEMORY: 'true' }
+    const env = { ...store, ...options.env }
+    super([...hearsay, 'agent', ...defaults.flat(), ...flags], { name: 'agent', ...options, env })
   }
 
   get url(): string {

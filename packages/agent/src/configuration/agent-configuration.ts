@@ -21,7 +21,14 @@ export interface AgentConfiguration extends Values<typeof agentFlags>, GossipCon
    */
   readonly bind: GivenAddress
   readonly http: GivenAddress
+  readonly storeMode: StoreMode
 }
+
+/**
+ * Where the agent keeps its clients' writes. A `read-only` agent has a copy of the other members'
+ * keys, but refuses writes, because a restart could lose them.
+ */
+export type StoreMode = 'disk' | 'memory' | 'read-only' | 'none'
 
 const loopback: GivenAddress = { host: '127.0.0.1' }
 
@@ -48,13 +55,17 @@ export async function agentConfiguration(resolved: ResolvedFlags): Promise<Agent
   )
   checkAdvertise(advertise, bind, origins.advertise.label)
   checkExposure(resolved, bind, http)
-  return {
-    ...values,
-    bind,
-    advertise,
-    http,
-    ...gossipConfiguration(resolved),
-  }
+  const gossip = gossipConfiguration(resolved)
+  const storeMode = gossip.kv === 'none' ? 'none' : storeModeOf(resolved, gossip.kv)
+  return { ...values, bind, advertise, http, ...gossip, storeMode }
+}
+
+function storeModeOf({ values, origins }: ResolvedFlags, wire: 'native' | 'go-example'): StoreMode {
+  // The Go example, whose place such an agent takes, has no disk either.
+  if (values.dataDir === undefined)
+    return values.inMemory || wire === 'go-example' ? 'memory' : 'read-only'
+  if (origins.inMemory.source !== 'flag') return 'disk'
+  throw usageFailure(`--in-memory and ${origins.dataDir.label} are both given; use one of them.`)
 }
 
 function httpAddress({ values, origins }: ResolvedFlags): GivenAddress {

@@ -162,12 +162,10 @@ export const agentFlags = {
   ),
   dataDir: single(
     'DIR',
-    'save the key/value store and the list of known members in this folder',
+    'save the key/value store, the gossip keys and the list of known members in this folder. Without it or --in-memory, the agent refuses writes to the store',
     path('DIR'),
-    {
-      defaultText: 'in memory',
-    },
   ),
+  inMemory: toggle('take writes without --data-dir; the keys are lost when the last agent stops'),
   kv: choice(
     'WIRE',
     'protocol of the key/value store; go-example shares the keys with the Go program asim/memberlist, and none turns the store off',

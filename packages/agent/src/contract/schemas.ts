@@ -197,6 +197,11 @@ export const configSchema = object('Config', {
   gossip: text,
   http: text,
   version: text,
+  store: z
+    .enum(['disk', 'memory', 'read-only', 'none'])
+    .describe(
+      'Where the agent keeps the keys that clients write. It is `read-only` with neither --data-dir nor --in-memory',
+    ),
   values: z.array(z.strictObject({ name: text, value: z.unknown(), source: text, label: text })),
   settings: z.array(z.strictObject({ name: text, value: z.unknown(), source: text, label: text })),
 })

@@ -25,6 +25,9 @@ const maxWaitingBytes = 4_194_304
 
 const leaveTimeoutMs = 5_000
 
+const readOnlyNotice =
+  'This agent refuses writes to the key/value store. Give --data-dir to keep keys on disk, or --in-memory if they may be lost. Watching a cluster needs neither.'
+
 export async function runAgent(options: RunOptions): Promise<undefined> {
   const { configuration, notes, output, report, io } = options
   const { interrupted, stderr, stdout } = io
@@ -48,6 +51,7 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
       const gossip = addressText(bound.host, bound.port)
       log.info(`${local.name} is ready: gossip at ${gossip}, HTTP API at http://${agent.http}`)
     }
+    if (configuration.storeMode === 'read-only') log.info(readOnlyNotice)
     const ended = AbortSignal.any([interrupted, asked.signal])
     const joining = joinFirst(agent, toJoin, configuration)
     if (configuration.requireJoin) await Promise.race([joining, aborted(ended)])

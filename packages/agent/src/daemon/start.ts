@@ -124,12 +124,13 @@ export async function withAgent(
     const page = new PageFiles(builtPage())
     const keyringPath = configuration.keyringFile ?? data?.keyringPath
     const report = {
+      store: configuration.storeMode,
       settings: given.settings,
       get values() {
         return withKeysInEffect(given.values, keys.keyring?.keys ?? [], keyringPath)
       },
     }
-    const app = new App({ agent, corsOrigins, hasStore: kv !== 'none', page, report, token })
+    const app = new App({ agent, corsOrigins, page, report, token })
     const server = early ?? (await openHttp(starting, configuration, log))
     closes.push(() => server[Symbol.asyncDispose]())
     interrupted.throwIfAborted()

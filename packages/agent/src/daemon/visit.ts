@@ -115,9 +115,9 @@ export async function visit<Result>(
     })
     closes.push(() => agent[Symbol.dispose]())
     const token = randomBytes(24).toString('base64url')
-    const report = { values: [], settings: [] }
+    const report = { store: 'none' as const, values: [], settings: [] }
     const page = new PageFiles(undefined)
-    const app = new App({ agent, corsOrigins: [], hasStore: false, page, report, token })
+    const app = new App({ agent, corsOrigins: [], page, report, token })
     const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, app.answer)
     closes.push(() => server[Symbol.asyncDispose]())
     return {

@@ -2,14 +2,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { keyId, readKey } from '../../src/configuration/key.ts'
 import { run } from '../commands/run.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
+import { eventually, started } from './started.ts'
 
 const [OLD, NEW] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'))
 const shown = (key) => `(hidden, id ${keyId(readKey(key))})`
-const eventually = (check) => vi.waitFor(check, { timeout: 20_000 })
 
 function disk() {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-keys-'))
@@ -17,24 +17,7 @@ function disk() {
   return ['--data-dir', folder]
 }
 
-async function agent(...flags) {
-  const ending = new AbortController()
-  const io = fakeProcessIo({ interrupted: ending.signal })
-  const places = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0']
-  const running = run(['agent', ...places, '-o', 'ndjson', ...flags], io)
-  const stop = async () => {
-    ending.abort(new Error('SIGTERM'))
-    return (await running).stderr
-  }
-  onTestFinished(stop)
-  const { gossip, http } = await eventually(() => JSON.parse(io.stdout.lines[0]))
-  const get = async (path) => await (await fetch(`http://${http}${path}`)).json()
-  const command = (...words) => run([...words, '--http', http])
-  const put = (key) => fetch(`http://${http}/v1/kv/${key}`, { method: 'PUT', body: '42' })
-  const reaches = (state) =>
-    eventually(async () => expect(await get('/readyz')).toMatchObject(state))
-  return { command, get, gossip, http, put, reaches, stop }
-}
+const agent = (...flags) => started(flags, { HEARSAY_IN_MEMORY: 'true' })
 
 test('An agent with the wrong gossip key does not become ready until it gets the right key, even if a client has written to it', async () => {
   const seed = await agent('--key', OLD)

@@ -19,6 +19,7 @@ export interface ApiOptions {
   readonly list?: FakeMemberlist
   readonly store?: FakeStore
   readonly data?: DataDirectory
+  readonly storeMode?: 'disk' | 'memory' | 'read-only' | 'none'
   readonly token?: string
   readonly corsOrigins?: readonly string[]
   /** Folder of the built dashboard. */
@@ -79,6 +80,7 @@ function openApi(options: ApiOptions = {}) {
     corsOrigins: options.corsOrigins ?? [],
     page: new PageFiles(options.page),
     report: {
+      store: options.storeMode ?? 'memory',
       values: options.values ?? [
         { name: 'token', value: '(hidden)', source: 'flag', label: '--token' },
       ],

@@ -53,7 +53,8 @@ const quick = [
 ]
 
 export function agent(...words: string[]): Hearsay {
-  return new Hearsay('agent', ...quick, ...words)
+  const store = words.includes('--data-dir') ? [] : ['--in-memory']
+  return new Hearsay('agent', ...quick, ...store, ...words)
 }
 
 /** A command to its end: its exit code, and what it wrote. */

@@ -24,10 +24,13 @@ async function joined(first: Hearsay, second: Hearsay) {
 }
 
 describe('Keys', () => {
-  test('written at one agent can be read at another, with default settings', async () => {
-    const first = new Hearsay('agent')
+  test('written at one agent can be read at another, with only --in-memory', async () => {
+    const first = new Hearsay('agent', '--in-memory')
     const { gossip } = await first.event('ready')
-    const { one, other } = await joined(first, new Hearsay('agent', '--members', gossip))
+    const { one, other } = await joined(
+      first,
+      new Hearsay('agent', '--in-memory', '--members', gossip),
+    )
     expect(await get(one, '/add?key=foo&val=bar')).toBe('')
     await untilRead(other, 'foo', 'bar')
     await get(other, '/del?key=foo')

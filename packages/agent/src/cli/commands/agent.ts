@@ -22,10 +22,13 @@ export const agent = command({
     'Events go to stdout, one JSON object per line (readable lines on a terminal), the log to stderr. On SIGINT, SIGTERM or SIGHUP, the agent leaves the cluster and exits with 0. A further SIGINT or SIGTERM stops it immediately.',
   flags,
   examples: [
-    ['hearsay agent', 'start a first member, reachable only from this machine'],
+    [
+      'hearsay agent --data-dir data',
+      'start a first member, reachable only from this machine, that keeps its keys in ./data',
+    ],
     [
       'hearsay agent --join 127.0.0.1:7946',
-      'add a member; it picks free ports if the defaults are taken',
+      'add a member that only reads; it picks free ports if the defaults are taken',
     ],
     [
       'hearsay agent --bind 10.0.0.5 --keyring-file keys.json --check',

@@ -47,8 +47,8 @@ export const cluster = command({
     const { environment, interrupted, stdout } = io
     effectiveSettings(profile, set)
     const settings = Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`])
-    const wire = kv === 'native' ? [] : ['--kv', kv]
-    const flags = ['--profile', profile, ...settings, ...wire]
+    const store = kv === 'native' ? ['--in-memory'] : ['--kv', kv]
+    const flags = ['--profile', profile, ...settings, ...store]
     const isByNpm = environment['npm_command'] !== undefined
     const desk = { environment, isTerminal: stdout.isTTY === true, platform: process.platform }
     return runCluster({
@@ -56,7 +56,7 @@ export const cluster = command({
       flags,
       hints: {
         program: isByNpm ? 'npx hearsay' : 'hearsay',
-        flags: profile === 'lan' ? [...settings, ...wire] : flags,
+        flags: profile === 'lan' ? [...settings, ...store] : flags,
       },
       interrupted: isByNpm ? AbortSignal.any([interrupted, launcherGone()]) : interrupted,
       opensDashboard: opensPage(open, desk),

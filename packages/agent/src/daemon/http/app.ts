@@ -11,9 +11,10 @@ import type { AgentServices } from './routes/agent-services.ts'
 import { backupRoutes } from './routes/backup-routes.ts'
 import { clusterRoutes } from './routes/cluster-routes.ts'
 import { exampleRoutes } from './routes/example-routes.ts'
-import { kvRoutes, withoutStore } from './routes/kv-routes.ts'
+import { kvRoutes } from './routes/kv-routes.ts'
 import { memberRoutes } from './routes/member-routes.ts'
 import { operatorRoutes } from './routes/operator-routes.ts'
+import { inStoreMode } from './routes/store-mode.ts'
 import { topicRoutes } from './routes/topic-routes.ts'
 import { viewRoutes } from './routes/view-routes.ts'
 import { workRoutes } from './routes/work-routes.ts'
@@ -29,12 +30,10 @@ import { Turns } from './server/turns.ts'
 
 interface AppParts {
   readonly agent: AgentServices
-  readonly report: Pick<ConfigJson, 'values' | 'settings'>
+  readonly report: Pick<ConfigJson, 'store' | 'values' | 'settings'>
   readonly token: string | undefined
   readonly corsOrigins: readonly string[]
   readonly page: PageFiles
-  /** If false, the key/value routes refuse all requests. Default true. */
-  readonly hasStore?: boolean
 }
 
 /** The HTTP API. It checks access for every request, routes it, and writes the response. */
@@ -49,7 +48,7 @@ export class App {
   private readonly logWrongToken = rateLimited((text) => this.parts.agent.log.warn(text))
 
   constructor(parts: AppParts) {
-    const { agent, corsOrigins, hasStore = true, page, report, token } = parts
+    const { agent, corsOrigins, page, report, token } = parts
     const hasToken = token !== undefined
     const storeRoutes = [...kvRoutes(agent), ...backupRoutes(agent), ...exampleRoutes(agent)]
     const routes = [
@@ -57,7 +56,7 @@ export class App {
       ...clusterRoutes(agent),
       ...topicRoutes(agent),
       ...workRoutes(agent),
-      ...(hasStore ? storeRoutes : withoutStore(storeRoutes)),
+      ...inStoreMode(report.store, storeRoutes),
       ...viewRoutes(agent),
       ...operatorRoutes(agent, report, hasToken),
     ]

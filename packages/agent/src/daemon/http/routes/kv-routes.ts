@@ -231,13 +231,3 @@ function entryJson({ key, version, origin, bytes, modifiedAt, expiresAt }: Entry
     ...(expiresAt !== undefined && { expiresAt: new Date(expiresAt).toISOString() }),
   }
 }
-
-export function withoutStore(routes: readonly Route[]): Route[] {
-  const run = () => {
-    throw new HttpProblem(
-      'ERR_NO_STORE',
-      'This agent has no key/value store (--kv none or --no-links).',
-    )
-  }
-  return routes.map((route) => ({ ...route, run }))
-}

@@ -22,7 +22,7 @@ import type { AgentServices } from './agent-services.ts'
  */
 export function operatorRoutes(
   agent: AgentServices,
-  report: Pick<ConfigJson, 'values' | 'settings'>,
+  report: Pick<ConfigJson, 'store' | 'values' | 'settings'>,
   hasToken: boolean,
 ): Route[] {
   const { list, metrics } = agent
