@@ -1,5 +1,5 @@
 // Generates each package's table of signatures, against which its public calls check their arguments.
-// A table has the calls that the package's source names in `calls.check`, `calls.create` or `calls.guard`.
+// A table has the calls that the package's source names in `calls.check` or `calls.guard`.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
@@ -7,12 +7,38 @@ import type { Exports } from './exports.ts'
 import { constructorsOf, isOurs } from './signatures.ts'
 
 const HELPERS = '@hearsay/memberlist/internal'
+const MEMBERLIST_ERROR = {
+  imported: "{ MemberlistError } from '@hearsay/memberlist'",
+  created: "new MemberlistError('ERR_CONFIG', text, { data: { name } })",
+}
+/** `error` is the source text that imports and creates the package's error for a wrong argument. */
 const packages = [
-  { name: '@hearsay/memberlist', folder: 'memberlist', from: './arguments/calls.ts' },
-  { name: '@hearsay/kv', folder: 'kv' },
-  { name: '@hearsay/serf', folder: 'serf' },
-  { name: '@hearsay/simulator', folder: 'simulator' },
-  { name: 'hearsay', folder: 'toolkit', below: 'common' },
+  {
+    name: '@hearsay/memberlist',
+    folder: 'memberlist',
+    from: './arguments/calls.ts',
+    error: { ...MEMBERLIST_ERROR, imported: "{ MemberlistError } from './errors.ts'" },
+  },
+  {
+    name: '@hearsay/kv',
+    folder: 'kv',
+    error: {
+      imported: "{ KvError } from './errors.ts'",
+      created: "new KvError(name === 'key' ? 'ERR_KV_KEY' : 'ERR_KV_OPTION', text, { name })",
+    },
+  },
+  { name: '@hearsay/serf', folder: 'serf', error: MEMBERLIST_ERROR },
+  { name: '@hearsay/simulator', folder: 'simulator', error: MEMBERLIST_ERROR },
+  {
+    name: 'hearsay',
+    folder: 'toolkit',
+    below: 'common',
+    error: {
+      imported: "{ HearsayError } from './errors.ts'",
+      created:
+        "new HearsayError(name === 'name' || name === 'id' ? 'ERR_NAME' : 'ERR_CONFIG', text)",
+    },
+  },
 ]
 
 /**
@@ -28,25 +54,30 @@ const WIDENS = new Map([['Base64Keyring', 'Keyring']])
 
 /** The text of each table, by its path. */
 export function callTables(exports: Exports, checkout: string): Map<string, string> {
-  const tables = packages.map(({ name, folder, from = HELPERS, below = '' }) => {
+  const tables = packages.map(({ name, folder, from = HELPERS, below = '', error }) => {
     const source = join(checkout, 'packages', folder, 'src')
     const used = ts.sys.readDirectory(source).flatMap((file) => {
-      const uses = readFileSync(file, 'utf8').matchAll(
-        /calls\.(?:check|create|guard)\(\s*'([^']+)'/g,
-      )
+      const uses = readFileSync(file, 'utf8').matchAll(/calls\.(?:check|guard)\(\s*'([^']+)'/g)
       return Array.from(uses, ([, call]) => call)
     })
     const table = new Table(exports.checker)
-    const rows = [...signaturesOf(exports, name)]
-      .filter(([call]) => used.includes(call) || used.includes(call.split('.')[0]))
-      .map(([call, overloads]) => `  '${call}': ${table.parameters(overloads)},`)
+    const checked = [...signaturesOf(exports, name)].filter(
+      ([call]) => used.includes(call) || used.includes(call.split('.')[0]),
+    )
+    const rows = checked.map(([call, overloads]) => `  '${call}': ${table.parameters(overloads)},`)
+    const rejecting = checked
+      .filter(
+        ([call, [first]]) => !used.includes(call) && nameOf(first.getReturnType()) === 'Promise',
+      )
+      .map(([call]) => `'${call}'`)
     const lines = [
       '// Generated from the public types by `npm run surface -- --write`.',
       `import { Calls } from '${from}'`,
+      `import ${error.imported}`,
       ...Array.from(table.constants, ([text, constant]) => `const ${constant} = ${text}`),
-      'export const calls = /* @__PURE__ */ new Calls({',
+      `export const calls = /* @__PURE__ */ new Calls((text, name) => ${error.created}, {`,
       ...rows.sort(),
-      '})\n',
+      `}, [${rejecting.sort().join(', ')}])\n`,
     ]
     return [join(source, below, 'calls.generated.ts'), lines.join('\n')] as const
   })

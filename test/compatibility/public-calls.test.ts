@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openNativeStore } from '@hearsay/kv'
-import { Calls, Keyring, MemberLinks, Memberlist, MemoryNetwork } from '@hearsay/memberlist'
+import { Keyring, MemberLinks, Memberlist, MemoryNetwork } from '@hearsay/memberlist'
 import { Serf } from '@hearsay/serf'
 import { namedScenarios, scenarioFrom } from '@hearsay/simulator'
 import { createTestNetwork } from 'hearsay/testing'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { calls as kv } from '../../packages/kv/src/calls.generated.ts'
 import { calls as memberlist } from '../../packages/memberlist/src/calls.generated.ts'
 import { calls as serf } from '../../packages/serf/src/calls.generated.ts'
@@ -142,9 +142,8 @@ function sampleOf(shape) {
   )
 }
 
-/** Makes a call whose correct arguments went through `change`, and returns what it reports. */
+/** Makes a call whose correct arguments went through `change`, and returns the error's message. */
 async function outcomeOf(call, change) {
-  using warn = vi.spyOn(Calls.prototype, 'warn').mockImplementation(() => undefined)
   const [entry, name] = call.split(':')
   const module = await import(/* @vite-ignore */ entry)
   const [type, method = type] = name.replace('new ', '').split('.')
@@ -166,24 +165,20 @@ async function outcomeOf(call, change) {
   )
   // Some methods wait for virtual time, which does not pass here.
   await (self === owner || method === 'attach' ? made : new Promise(setImmediate))
-  const warnings = warn.mock.calls.flatMap(([text]) => text ?? [])
-  return { warnings, all: [...warnings, refusal].join('\n') }
+  return refusal
 }
 
-it.each(checkedCalls)(
-  '%s warns about wrong arguments, and not about correct ones',
-  async (call) => {
-    const shapes = Object.values(signatures[call.split(':')[1]])
-    expect((await outcomeOf(call, (given) => given)).warnings).toEqual([])
-    const extra = await outcomeOf(call, (given) => [...given, { misspelt: 1 }])
-    expect(extra.all).toContain(`Argument ${shapes.length + 1} is ignored`)
-    for (const [index, shape] of shapes.entries()) {
-      if (shape.fields === undefined) continue
-      const misspell = (given) => given.with(index, { ...given[index], misspelt: 1 })
-      expect((await outcomeOf(call, misspell)).all).toContain('misspelt')
-    }
-  },
-)
+it.each(checkedCalls)('%s refuses wrong arguments, and not correct ones', async (call) => {
+  const shapes = Object.values(signatures[call.split(':')[1]])
+  expect(await outcomeOf(call, (given) => given)).not.toContain(`${call.split(':')[1]}: `)
+  const extra = await outcomeOf(call, (given) => [...given, { misspelt: 1 }])
+  expect(extra).toContain(`Remove argument ${shapes.length + 1}`)
+  for (const [index, shape] of shapes.entries()) {
+    if (shape.fields === undefined) continue
+    const misspell = (given) => given.with(index, { ...given[index], misspelt: 1 })
+    expect(await outcomeOf(call, misspell)).toContain('misspelt')
+  }
+})
 
 it('every call that is listed as exempt from argument checks exists', () => {
   expect(exemptions.filter((each) => !publicCalls.some((call) => each.test(call)))).toEqual([])

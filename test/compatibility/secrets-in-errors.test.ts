@@ -225,7 +225,7 @@ it.each([
   `${'ab12'.repeat(8)}.example:0`,
 ])('error messages do not hide the mistyped address %s', async (address) => {
   expect(() => readSettings({ join: [address] })).toThrow(address)
-  expect(() => readSettings({ join: [address, undefined] })).toThrow(address)
+  expect(() => readSettings({ join: [address, {}] })).toThrow(address)
   await expect(start(Memberlist, { bind: { host: address } })).rejects.toThrow(address)
   expect((await run(['agent', '--check', '--join', address])).failure.message).toContain(address)
 })

@@ -95,9 +95,9 @@ describe('when a listener throws,', () => {
   it.each(sources)(
     '%s prints the error if it came from the `warning` listener itself',
     async (_, open) => {
-      const [source] = await open()
-      source.on('warning', buggy).on('unknown', buggy)
-      await turn()
+      const [source, event, cause] = await open()
+      source.on('warning', buggy).on(event, () => Promise.reject(new Error('another')))
+      await Promise.resolve(cause()).then(turn)
       expectPrinted(WITH_STACK)
     },
   )
@@ -166,16 +166,15 @@ describe('user-supplied hooks:', () => {
     },
   )
 
-  it('MemberLinks sends nothing and warns when a handler returns a promise or a request contains plain text', async () => {
+  it('MemberLinks sends nothing when a handler returns a promise or a request contains plain text', async () => {
     const [one, two] = [await start(), await start()]
     await using asker = await MemberLinks.open(one, { port: 0 })
     await using answerer = await MemberLinks.open(two, { port: 0 })
     await one.join([`127.0.0.1:${two.bound.port}`])
     answerer.answer('late', (content) => Promise.resolve(content))
-    for (const data of [bytes, 'text']) {
-      expect(await asker.ask(two.local.name, 'late', { form: 1, data })).toBeUndefined()
-    }
-    expectPrinted(/answer: Nothing was sent/, /ask: Nothing was sent/)
+    expect(await asker.ask(two.local.name, 'late', { form: 1, data: bytes })).toBeUndefined()
+    expectPrinted(/handler for "late" failed.*must not be a promise/)
+    expect(() => asker.ask(two.local.name, 'late', { form: 1, data: 'text' })).toThrow('bytes')
   })
 })
 
@@ -183,103 +182,126 @@ describe('a mistake in the arguments', () => {
   class GoDelegate {
     NotifyMsg() {}
   }
+  const refusal = (code, pattern) => ({ code, message: expect.stringMatching(pattern) })
 
-  it.each([
-    [{ key: 'hunter2' }, /"key" is ignored. Did you mean secretKey\?.*not encrypted/],
-    [{ SecretKey: 'hunter2' }, /secretKey\?.*not encrypted/],
-    [{ bindAddr: '127.0.0.1' }, /bind: { host, port }\?.*every interface/],
-    [{ bind: { address: '127.0.0.1' } }, /bind.host\?.*every interface/],
-    [{ probeInterval: 5 }, /probeIntervalMs\?/],
-    [{ lable: 'a' }, /label\?/],
-    [{ delegate: new GoDelegate() }, /delegate.NotifyMsg/],
-    [{ delegate: { Alive() {}, merge() {} } }, /delegate.alive\?/],
-    [{ delegate: { aliv() {} } }, /delegate.alive\?/],
-    [{ delegate: { alve() {}, merge() {} } }, /delegate.alive\?/],
-    [{ delegate: { choosePartner() {}, merge() {} } }, /delegate.choosePartners\?/],
-    [{ database: 'hunter2', workers: 2 }, /ignores "database", "workers"/],
-  ])(
-    "of create() causes one warning that does not reveal the option's value: %j",
-    async (options, pattern) => {
-      await start(options)
-      await start(options, Serf)
-      expectPrinted(pattern, pattern)
-      expect(printed.join()).not.toContain('hunter2')
-    },
-  )
+  describe.each([
+    ['Memberlist', Memberlist],
+    ['Serf', Serf],
+  ])('makes %s.create reject,', (_, kind) => {
+    it.each([
+      [{ key: 'hunter2' }, /no option "key". Did you mean secretKey\?$/],
+      [{ SecretKey: 'hunter2' }, /secretKey\?/],
+      [{ bindAddr: '127.0.0.1' }, /bind: { host, port }\?/],
+      [{ bind: { address: '127.0.0.1' } }, /bind.host\?/],
+      [{ bind: '127.0.0.1:7946' }, /bind must be an object such as { host }, not a string/],
+      [{ probeInterval: 5 }, /probeIntervalMs\?/],
+      [{ lable: 'a' }, /label\?/],
+      [{ delegate: new GoDelegate() }, /delegate.NotifyMsg/],
+      [{ delegate: { Alive() {}, merge() {} } }, /delegate.alive\?/],
+      [{ delegate: { aliv() {} } }, /delegate.alive\?/],
+      [{ delegate: { alve() {}, merge() {} } }, /delegate.alive\?/],
+      [{ delegate: { choosePartner() {}, merge() {} } }, /delegate.choosePartners\?/],
+      [{ database: 'hunter2' }, /no option "database". The options are /],
+    ])("without revealing the option's value: %j", async (options, pattern) => {
+      const error = await start(options, kind).catch((failure) => failure)
+      expect(error).toMatchObject(refusal('ERR_CONFIG', pattern))
+      expect(error.message).not.toContain('hunter2')
+    })
 
-  it('of a store causes one warning, which suggests the correct option and explains the consequence', async () => {
-    await using store = await openNativeStore({ dir: 'data' })
-    await store.put('a', bytes, 50)
-    await store.put('a', bytes, { ifAbsent: 'true' })
-    for (let times = 0; times < 500; times++) expect(store.list('tmp/').entries).toHaveLength(1)
-    await store.put('b', bytes, { expiresAt: 1_900_000_000 })
-    store.on('changed', buggy)
-    expectPrinted(
-      /storage\?.*nothing is stored/,
-      /{ ttlMs }.*never expires/,
-      /boolean, not string.*overwritten/,
-      /{ prefix }.*every key/,
-      /in seconds/,
-      /Did you mean "change"/,
+    it('and close the transport', async () => {
+      await start({ lable: 'a' }, kind).catch(() => undefined)
+      lastPort--
+      await expect(start({}, kind)).resolves.toBeInstanceOf(kind)
+    })
+
+    it.each([
+      ['encryptionKey', /secretKey\?/],
+      ['lbael', /label\?/],
+    ])('if a class instance has the property %s', async (name, pattern) => {
+      class Options {
+        bind = { host: '127.0.0.1', port: 0 };
+        [name] = 'shop'
+      }
+      await expect(kind.create(new Options())).rejects.toMatchObject(refusal('ERR_CONFIG', pattern))
+    })
+  })
+
+  describe.each(Object.entries({ openNativeStore, openGoExampleStore }))('of %s', (_, open) => {
+    it('rejects the opening', async () => {
+      await expect(open({ dir: 'data' })).rejects.toMatchObject(
+        refusal('ERR_KV_OPTION', /Did you mean storage\?/),
+      )
+    })
+
+    it.each([
+      [50, /an object such as { ttlMs }, not a number/],
+      [{ ttl: 50 }, /Did you mean ttlMs\?/],
+      [{ ifAbsent: 'true' }, /ifAbsent must be a boolean, not a string/],
+    ])('rejects a write with the options %j, and writes nothing', async (options, pattern) => {
+      await using store = await open()
+      await expect(store.put('a', bytes, options)).rejects.toMatchObject(
+        refusal('ERR_KV_OPTION', pattern),
+      )
+      expect(store.get('a')).toBeUndefined()
+    })
+
+    it('makes a synchronous call throw, however often it is repeated', async () => {
+      await using store = await open()
+      for (let times = 0; times < 200; times++) {
+        expect(() => store.list('tmp/')).toThrow('{ prefix }')
+      }
+    })
+
+    it('makes `on` throw for an unknown event', async () => {
+      await using store = await open()
+      expect(() => store.on('changed', buggy)).toThrow('Did you mean "change"?')
+    })
+  })
+
+  it('is an `expiresAt` in seconds, which would delete the key at once', async () => {
+    await using store = await openNativeStore()
+    await expect(store.put('b', bytes, { expiresAt: 1_900_000_000 })).rejects.toMatchObject(
+      refusal('ERR_KV_OPTION', /not in seconds/),
     )
   })
 
-  it("is reported to the toolkit's logger, unless the call already fails with an error", async () => {
+  it.each([
+    [50, /{ ttlMs }/],
+    [{ ttl: 50 }, /Did you mean ttlMs\?/],
+  ])('makes the toolkit reject the options %j', async (options, pattern) => {
     await using test = createTestNetwork()
-    const logger = { info() {}, warn: vi.fn() }
-    const map = (await test.join({ logger })).map('a')
-    await map.set('a', 1, 50)
-    await expect(map.set('a', 2, { ttl: 50 })).rejects.toMatchObject({ code: 'ERR_CONFIG' })
-    await turn()
-    expect(map.get('a')).toBe(1)
-    expect(logger.warn.mock.calls).toEqual([[expect.stringMatching(/{ ttlMs }.*never expires/)]])
-    expectPrinted()
+    const map = (await test.join()).map('a')
+    await expect(map.set('a', 1, options)).rejects.toMatchObject(refusal('ERR_CONFIG', pattern))
   })
 
-  it('is reported when an AbortSignal is passed as the options, or when a class instance has a misnamed option', async () => {
+  it('is an AbortSignal in place of the options', async () => {
     const list = await start()
-    list.events(new AbortController().signal)
-    class Options {
-      bind = { host: '127.0.0.1', port: 0 }
-      encryptionKey = bytes
-    }
-    await (await Serf.create(new Options())).shutdown()
-    expectPrinted(/{ signal }/, /secretKey\?/)
+    expect(() => list.events(new AbortController().signal)).toThrow('{ signal }')
   })
 
-  it('is reported when the options are a class instance and a property name has two letters swapped', async () => {
-    class Options {
-      bind = { host: '127.0.0.1', port: 0 }
-      lbael = 'shop'
-    }
-    await (await Memberlist.create(new Options())).shutdown()
-    expectPrinted(/label\?/)
+  it('is a promise in place of its result', async () => {
+    const transport = network.transport({ host: '127.0.0.1', port: ++lastPort })
+    await expect(Memberlist.create({ transport })).rejects.toThrow('Is `await` missing?')
   })
+})
 
-  it('is reported when a settings profile would keep the member from joining Serf clusters', async () => {
-    await start({ ...wan(), ...serfSettings }, Serf)
-    expectPrinted()
-    const steps = [
-      {},
-      { delegateProtocolMax: 5 },
-      { ...serfSettings, delegateProtocolMin: 0 },
-      serfSettings,
-    ]
-    // Members that are one step of the README apart can join each other.
-    for (const index of [0, 1, 2]) {
-      const [older, newer] = await Promise.all(
-        steps.slice(index, index + 2).map((step) => start({ ...wan(), ...step }, Serf)),
-      )
-      expect((await newer.join([`127.0.0.1:${older.local.port}`])).joined).toBe(1)
-    }
-    expectPrinted(/delegateProtocolVersion is 0.*serfSettings/)
-  })
-
-  it('causes at most 100 warnings for one store', async () => {
-    await using store = await openNativeStore()
-    for (let index = 0; index < 200; index++) store.on(`a${index}`, buggy).off(`a${index}`, buggy)
-    expect(printed).toHaveLength(100)
-  })
+it('Serf.create warns when a settings profile would keep the member from joining Serf clusters', async () => {
+  await start({ ...wan(), ...serfSettings }, Serf)
+  expectPrinted()
+  const steps = [
+    {},
+    { delegateProtocolMax: 5 },
+    { ...serfSettings, delegateProtocolMin: 0 },
+    serfSettings,
+  ]
+  // Members that are one step of the README apart can join each other.
+  for (const index of [0, 1, 2]) {
+    const [older, newer] = await Promise.all(
+      steps.slice(index, index + 2).map((step) => start({ ...wan(), ...step }, Serf)),
+    )
+    expect((await newer.join([`127.0.0.1:${older.local.port}`])).joined).toBe(1)
+  }
+  expectPrinted(...Array(3).fill(/delegateProtocolVersion is 0.*serfSettings/))
 })
 
 describe('options given as getters and methods of a class take effect', () => {
@@ -374,7 +396,7 @@ describe('options given as getters and methods of a class take effect', () => {
   })
 })
 
-describe('no argument warning is printed for', () => {
+describe('the argument check accepts', () => {
   it('a method that is passed as a callback', async () => {
     await using store = await openNativeStore()
     await Promise.all(['a', 'b'].map((key) => store.put(key, bytes)))

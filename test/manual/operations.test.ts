@@ -23,7 +23,6 @@ const ownWarnings: Readonly<Record<Exclude<WarningCode, RejectionReason>, true>>
   transport: true,
   'metadata-record': true,
   'callback-failed': true,
-  'bad-argument': true,
   'exchange-failed': true,
   'name-taken': true,
   stalled: true,

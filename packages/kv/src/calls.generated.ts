@@ -1,6 +1,7 @@
 // Generated from the public types by `npm run surface -- --write`.
 import { Calls } from '@hearsay/memberlist/internal'
-export const calls = /* @__PURE__ */ new Calls({
+import { KvError } from './errors.ts'
+export const calls = /* @__PURE__ */ new Calls((text, name) => new KvError(name === 'key' ? 'ERR_KV_KEY' : 'ERR_KV_OPTION', text, { name }), {
   'KvStore.attach': { list: 'instance', links: 'instance|undefined' },
   'KvStore.close': {},
   'KvStore.delete': { key: 'string', options: { is: 'object|undefined', fields: { ttlMs: 'number', expiresAt: 'number', ifVersion: 'string', ifAbsent: 'boolean', acks: 'number', timeoutMs: 'number', trace: 'boolean', signal: 'AbortSignal' } } },
@@ -16,4 +17,4 @@ export const calls = /* @__PURE__ */ new Calls({
   'openGoExampleStore': { options: { is: 'object|undefined', fields: { storage: 'instance', maxBytes: 'number' } } },
   'openNativeStore': { options: { is: 'object|undefined', fields: { storage: 'instance', maxBytes: 'number', tombstoneLifeMs: 'number', maxSkewMs: 'number', answerMs: 'number', compareMs: 'number' } } },
   'openStorage': { directory: 'string' },
-})
+}, ['KvStore.attach', 'KvStore.close', 'KvStore.delete', 'KvStore.put', 'KvStore.ready'])

@@ -54,6 +54,10 @@ export function checkWriteOptions(options: WriteOptions) {
   const { ttlMs, expiresAt, acks = 0, timeoutMs = DEFAULT_TIMEOUT_MS, trace = false } = options
   if (ttlMs !== undefined) checkRange('ttlMs', ttlMs, 1, kvLimits.ttlMs)
   if (expiresAt !== undefined) checkRange('expiresAt', expiresAt, 1, MAX_MS)
+  // The numbers in this range would be in 1970 as milliseconds, and are from 2001 to 2286 as seconds.
+  if (expiresAt !== undefined && expiresAt >= 1e9 && expiresAt < 1e10) {
+    throw optionError('expiresAt', expiresAt, 'in milliseconds, as from Date.now(), not in seconds')
+  }
   if (ttlMs !== undefined && expiresAt !== undefined) {
     throw new KvError('ERR_KV_OPTION', 'Give a time to live or an expiry time, not both.')
   }
@@ -68,15 +72,6 @@ export function checkWriteOptions(options: WriteOptions) {
   }
   return { ttlMs: ttlMs ?? 0, expiresAt, acks, timeoutMs, isTraced: trace }
 }
-
-export const IN_SECONDS =
-  'expiresAt seems to be in seconds, so the key expires at once. Give milliseconds, as Date.now() does.'
-
-/**
- * Whether a timestamp seems to be in seconds. The numbers in this range would be in 1970 as
- * milliseconds, and are from 2001 to 2286 as seconds.
- */
-export const isInSeconds = (time = 0): boolean => time >= 1e9 && time < 1e10
 
 /**
  * Checks a write's `ifAbsent` or `ifVersion` against the key's current version.

@@ -187,9 +187,8 @@ export interface Spread {
 }
 
 /**
- * A problem that an operator should know about. Each code is reported at most once a minute, with
- * two exceptions: `callback-failed` has that limit for each event name, and `bad-argument` is
- * reported once for each text.
+ * A problem that an operator should know about. Each code is reported at most once a minute, and
+ * `callback-failed` has that limit for each event name.
  */
 export interface KvWarning {
   readonly code:
@@ -207,7 +206,7 @@ export interface KvWarning {
     | 'missed'
     | 'links-blocked'
     | 'callback-failed'
-    | 'bad-argument'
+    | 'replaced'
   /** What happened, and what to do. */
   readonly text: string
   /** The error that a listener threw, if the code is `callback-failed`. */

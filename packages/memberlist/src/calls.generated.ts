@@ -1,7 +1,8 @@
 // Generated from the public types by `npm run surface -- --write`.
 import { Calls } from './arguments/calls.ts'
+import { MemberlistError } from './errors.ts'
 const shape1 = { is: 'object|undefined', fields: { name: 'string', bind: { is: 'object', fields: { host: 'string', port: 'number' } }, advertise: { is: 'object', fields: { host: 'string', port: 'number' } }, meta: 'Uint8Array|string', label: 'string', secretKey: 'Uint8Array|string', keyring: 'instance', cidrsAllowed: { is: 'array', each: 'string' }, delegate: { is: 'object', fields: { localState: 'function', mergeRemoteState: 'function', merge: 'function', mergeWhen: '"always"|"join"', alive: 'function', ackPayload: 'function', pingComplete: 'function', nodeMeta: 'function', disableTcpPingsFor: 'function', choosePartners: 'function' }, hasMethods: true }, logger: 'instance', resolver: 'instance', transport: 'instance', protocolVersion: 'number', delegateProtocolVersion: 'number', delegateProtocolMin: 'number', delegateProtocolMax: 'number', tcpTimeoutMs: 'number', indirectChecks: 'number', retransmitMultiplier: 'number', suspicionMultiplier: 'number', suspicionMaxTimeoutMultiplier: 'number', pushPullIntervalMs: 'number', probeIntervalMs: 'number', probeTimeoutMs: 'number', disableTcpPings: 'boolean', crashWatch: 'boolean', awarenessMaxMultiplier: 'number', gossipIntervalMs: 'number', gossipNodes: 'number', gossipToTheDeadMs: 'number', gossipVerifyIncoming: 'boolean', gossipVerifyOutgoing: 'boolean', enableCompression: 'boolean', handoffQueueDepth: 'number', udpBufferSize: 'number', deadNodeReclaimMs: 'number', requireNodeNames: 'boolean', skipInboundLabelCheck: 'boolean', queueCheckIntervalMs: 'number', reconnectIntervalMs: 'number', reconnectTimeoutMs: 'number', maxIncarnationJump: 'number', latenessThresholdMs: 'number', userMessageShare: 'number', maxMembers: 'number', maxQueuedBroadcasts: 'number', maxQueuedBytes: 'number', maxStreams: 'number' } }
-export const calls = /* @__PURE__ */ new Calls({
+export const calls = /* @__PURE__ */ new Calls((text, name) => new MemberlistError('ERR_CONFIG', text, { data: { name } }), {
   'Keyring.add': { key: 'Uint8Array|string' },
   'Keyring.has': { key: 'Uint8Array|string' },
   'Keyring.remove': { key: 'Uint8Array|string' },
@@ -40,4 +41,4 @@ export const calls = /* @__PURE__ */ new Calls({
   'openTlsTransport': { options: { is: 'object', fields: { tls: { is: 'object', fields: { certFile: 'string', keyFile: 'string', caFile: 'string', serverName: 'string' } }, host: 'string', port: 'number', maxStreams: 'number', streamTimeoutMs: 'number' } } },
   'preferOwnZone': { zoneOf: 'function' },
   'wan': {},
-})
+}, ['MemberLinks.ask', 'MemberLinks.close', 'MemberLinks.request', 'Memberlist.close', 'Memberlist.flush', 'Memberlist.join', 'Memberlist.leave', 'Memberlist.ping', 'Memberlist.send', 'Memberlist.sendReliable', 'Memberlist.shutdown', 'Memberlist.updateMeta'])

@@ -2,7 +2,6 @@ import { EventEmitter } from 'node:events'
 import { Readable } from 'node:stream'
 import { limits } from '@hearsay/memberlist'
 import { detached, printWarning, reasonOf } from '@hearsay/memberlist/internal'
-import { check } from './options.ts'
 import type { MemberEventType, SerfMember } from './protocol/membership.ts'
 
 const PRINT_INTERVAL_MS = 30_000
@@ -44,7 +43,7 @@ export interface QueryEvent {
 
 export interface SerfWarning {
   readonly type: 'warning'
-  readonly code: 'callback-failed' | 'bad-argument' | 'overload' | 'events-missed' | 'events-unsent'
+  readonly code: 'callback-failed' | 'overload' | 'events-missed' | 'events-unsent'
   readonly text: string
   /** The value that the callback threw, if the code is `callback-failed`. */
   readonly error?: unknown
@@ -58,8 +57,6 @@ export type SerfListener<Type extends SerfEvent['type']> = (
 
 /** A queue that is read with `for await`. Leaving the loop or aborting the signal closes it. */
 export function openQueue(signal: AbortSignal | undefined): Readable {
-  // Check the signal here, because Node's own error would quote the value, which may be a secret.
-  check(!signal || 'aborted' in Object(signal), 'signal', 'an AbortSignal')
   const queue = new Readable({ objectMode: true, read: () => undefined, signal })
   // Aborting the signal makes the queue emit an error, which the `for await` loop throws. If no
   // loop is running, this listener keeps that error from crashing the process.
@@ -72,13 +69,6 @@ export function openQueue(signal: AbortSignal | undefined): Readable {
  */
 export class SerfEmitter {
   readonly listeners = new EventEmitter().setMaxListeners(0)
-  /** Receives the warnings about invalid arguments of public calls. */
-  readonly mistakes = {
-    warn: (text: string): void => {
-      if (this.listeners.listenerCount('warning') === 0) printWarning(text)
-      this.emit({ type: 'warning', code: 'bad-argument', text })
-    },
-  }
   /**
    * When each callback's failure was last written to stderr. It has at most one entry for each
    * event type, and one for `saveKeys`.

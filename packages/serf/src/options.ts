@@ -108,10 +108,7 @@ export function queryRequest(
     tag,
     expression,
   }))
-  if (members !== undefined) {
-    check(Array.isArray(members) && members.every(isText), 'members', 'a list of names')
-    filters.push({ names: members })
-  }
+  if (members !== undefined) filters.push({ names: members })
   return { name, payload, filters, ack, relayFactor, timeoutMs }
 }
 
@@ -122,7 +119,7 @@ export function checkedTags(tags: Tags): Tags {
 }
 
 export function checkedName(name: string): string {
-  check(isText(name) && name !== '', 'name', 'a string that is not empty')
+  check(name !== '', 'name', 'a string that is not empty')
   return name
 }
 

@@ -9,6 +9,7 @@ import {
   type MemberlistEvent,
   type TellOptions,
 } from '@hearsay/memberlist'
+import { closingOnFailure, printWarning } from '@hearsay/memberlist/internal'
 import { calls } from './calls.generated.ts'
 import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
 import { Drops } from './drops.ts'
@@ -83,23 +84,13 @@ export class Serf implements AsyncDisposable {
    * or another member joins it.
    * @throws MemberlistError as `Memberlist.create`
    */
-  static create(options: SerfCreateOptions = {}): Promise<Serf> {
-    return calls.create('Serf.create', arguments, (warn) => Serf.start(options, warn))
-  }
-
-  private static async start(
-    given: SerfCreateOptions,
-    warn: (text: string) => void,
-  ): Promise<Serf> {
-    const options = calls.copy('Serf.create', given)
-    const { tags = {}, replayEvents = false, saveKeys, ...below } = options
-    let meta: Uint8Array
-    try {
-      meta = encodeTags(checkedTags(tags))
-    } catch (error) {
-      await options.transport?.[Symbol.asyncDispose]()
-      throw error
-    }
+  static async create(options: SerfCreateOptions = {}): Promise<Serf> {
+    const copy = calls.copy('Serf.create', options)
+    const { tags = {}, replayEvents = false, saveKeys, ...below } = copy
+    const meta = await closingOnFailure(copy, () => {
+      calls.check('Serf.create', arguments)
+      return encodeTags(checkedTags(tags))
+    })
     // The hooks below can safely use `serf`: they run only in exchanges with other members, and no
     // exchange begins before `serf` is assigned.
     const list = await Memberlist.create({
@@ -110,7 +101,7 @@ export class Serf implements AsyncDisposable {
         below.delegateProtocolVersion ?? serfSettings.delegateProtocolVersion,
       meta,
       delegate: {
-        ...options.delegate,
+        ...copy.delegate,
         localState: () => serf.engine.localState(),
         mergeRemoteState: (state, join) => {
           const isJoining = !serf.engine.hasSynced || (join && serf.joins > 0)
@@ -122,8 +113,8 @@ export class Serf implements AsyncDisposable {
     })
     const serf: Serf = new Serf(list, saveKeys)
     const version = list.settings.delegateProtocolVersion
-    if (version < serfSettings.delegateProtocolMin) warn(protocolWarning(version))
-    const { logger } = options
+    if (version < serfSettings.delegateProtocolMin) printWarning(protocolWarning(version))
+    const { logger } = copy
     if (!logger) return serf
     return serf.on('warning', ({ code, text, error }) =>
       logger.warn(error === undefined ? { code } : { code, err: error }, text),
@@ -131,7 +122,7 @@ export class Serf implements AsyncDisposable {
   }
 
   static {
-    calls.guard('Serf', Serf.prototype, (serf) => serf.output.mistakes)
+    calls.guard('Serf', Serf.prototype)
   }
 
   private constructor(list: Memberlist, saveKeys: SerfCreateOptions['saveKeys']) {
@@ -139,7 +130,7 @@ export class Serf implements AsyncDisposable {
     this.keys = clusterKeys(list, (name, payload, options) =>
       this.startQuery(name, payload, options),
     )
-    calls.guard('ClusterKeys', this.keys, () => this.output.mistakes)
+    calls.guard('ClusterKeys', this.keys)
     this.keyResponder = new KeyResponder(
       list,
       saveKeys &&

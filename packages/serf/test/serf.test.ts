@@ -66,11 +66,15 @@ test('Serf rejects invalid arguments at the call, and sends nothing', async () =
   expect(() => a.userEvent('big', 'x'.repeat(512))).toThrow(/limit is 512/)
   expect(() => a.userEvent('object', {})).toThrow(/payload must be/)
   expect(() => a.query('q', '', { tags: { role: '(' } })).toThrow(/cannot be used/)
-  expect(() => a.query('q', '', { members: 'b' })).toThrow(/list of names/)
+  expect(() => a.query('q', '', { members: 'b' })).toThrow('Did you mean ["b"]?')
   await expect(a.setTags({ port: 80 })).rejects.toThrow(/strings/)
   await expect(a.forceLeave('a')).rejects.toThrow(/another member/)
   await expect(a.keys.install(key(1))).rejects.toThrow(/does not encrypt/)
   expect(a.stats().clocks).toEqual({ member: 1, event: 1, query: 1 })
+})
+
+test('Serf.create refuses to listen on all addresses by default without a key', async () => {
+  await expect(Serf.create({ secretKey: undefined })).rejects.toThrow('has no secretKey')
 })
 
 test('Serf emits a warning when an event listener fails', async () => {

@@ -58,7 +58,7 @@ export class Cluster implements AsyncDisposable {
 
   static {
     createCluster = (node) => new Cluster(node)
-    calls.guard('Cluster', Cluster.prototype, (cluster) => cluster.node.logger)
+    calls.guard('Cluster', Cluster.prototype)
   }
 
   private constructor(node: ClusterNode) {

@@ -46,10 +46,10 @@ export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxByt
 export async function openGoExampleStore(options: GoExampleStoreOptions = {}): Promise<KvStore> {
   const { storage, ...given } = calls.copy('openGoExampleStore', options)
   return await closingOnFailure(storage, async () => {
+    calls.check('openGoExampleStore', arguments)
     const replica = new ExampleReplica(checkSettings(given).maxBytes, storage)
     await replica.load()
     await replica.saver.probe()
-    calls.check('openGoExampleStore', arguments, replica.listeners.mistakes)
     return new GoExampleStore(replica)
   })
 }
@@ -84,7 +84,7 @@ class GoExampleStore extends BaseStore implements KvStore {
   private lastWrite: Promise<void> = Promise.resolve()
 
   static {
-    calls.guard('KvStore', GoExampleStore.prototype, (store) => store.listeners.mistakes)
+    calls.guard('KvStore', GoExampleStore.prototype)
   }
 
   constructor(replica: ExampleReplica) {

@@ -33,9 +33,9 @@ import { freeBytes, roomText, roomToRepair } from './usage.ts'
  * (no permission, not a directory), `version` (a later hearsay wrote it), or `package` (classic-level is
  * not installed, or fails to load). Then the stored data has not changed.
  */
-export function openStorage(directory: string): Promise<Storage> {
+export async function openStorage(directory: string): Promise<Storage> {
   calls.check('openStorage', arguments)
-  return openStorageWithProgress(directory)
+  return await openStorageWithProgress(directory)
 }
 
 /**

@@ -25,7 +25,7 @@ export async function attach(
   driver: ReplicaDriver,
   list: Memberlist,
   given: StoreLinks | undefined,
-  listeners: Pick<Listeners, 'warn' | 'mistakes'>,
+  listeners: Pick<Listeners, 'warn'>,
 ): Promise<() => Promise<void>> {
   const links: StoreLinks & Partial<AsyncDisposable> = given ?? (await MemberLinks.open(list))
   const closeOwn = async (): Promise<void> => {
@@ -33,8 +33,9 @@ export async function attach(
   }
   // A second store is not refused, because a hot reload may have abandoned the first.
   if (list.local.speaks?.map) {
-    listeners.mistakes.warn(
-      'store.attach: This member already has a store, which now stops replicating. Close a store before you attach the next, or give each store its own member.',
+    listeners.warn(
+      'replaced',
+      'This member already has a store, which now stops replicating. Close a store before you attach the next, or give each store its own member.',
     )
   }
   try {

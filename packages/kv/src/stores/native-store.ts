@@ -1,15 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Delegate, Memberlist, Optional } from '@hearsay/memberlist'
 import { calls } from '../calls.generated.ts'
-import {
-  checkCondition,
-  checkKey,
-  checkPrefix,
-  checkValue,
-  checkWriteOptions,
-  IN_SECONDS,
-  isInSeconds,
-} from '../checks.ts'
+import { checkCondition, checkKey, checkPrefix, checkValue, checkWriteOptions } from '../checks.ts'
 import { AckWaiters } from '../driver/ack-waiters.ts'
 import { ReplicaDriver } from '../driver/replica-driver.ts'
 import { KvError } from '../errors.ts'
@@ -53,7 +45,7 @@ export interface NativeStoreOptions extends Optional<KvSettings> {
  *
  * ```ts
  * const store = await openNativeStore({ maxBytes: 64 * 1024 * 1024 })
- * const list = await Memberlist.create()
+ * const list = await Memberlist.create({ secretKey })
  * await store.attach(list)
  * await list.join(['10.0.0.1'])
  * await store.ready()
@@ -63,12 +55,11 @@ export interface NativeStoreOptions extends Optional<KvSettings> {
  */
 export async function openNativeStore(options: NativeStoreOptions = {}): Promise<KvStore> {
   const { storage, ...given } = calls.copy('openNativeStore', options)
-  const driver = await closingOnFailure(storage, () =>
-    ReplicaDriver.open(checkSettings(given), storage),
-  )
-  const store = new NativeStore(driver, randomBytes(6).toString('hex'))
-  calls.check('openNativeStore', arguments, store.listeners.mistakes)
-  return store
+  const driver = await closingOnFailure(storage, () => {
+    calls.check('openNativeStore', arguments)
+    return ReplicaDriver.open(checkSettings(given), storage)
+  })
+  return new NativeStore(driver, randomBytes(6).toString('hex'))
 }
 
 /**
@@ -166,7 +157,7 @@ export class NativeStore extends BaseStore implements KvStore {
   private detach: (() => Promise<void>) | undefined
 
   static {
-    calls.guard('KvStore', NativeStore.prototype, (store) => store.listeners.mistakes)
+    calls.guard('KvStore', NativeStore.prototype)
   }
 
   /** @param instanceId a random id of this store, which is part of every watcher's cursor */
@@ -344,7 +335,6 @@ export class NativeStore extends BaseStore implements KvStore {
   private checkWrite(key: string, options: WriteOptions): ReturnType<typeof checkWriteOptions> {
     checkKey(key)
     const checked = checkWriteOptions(options)
-    if (isInSeconds(checked.expiresAt)) calls.warn(IN_SECONDS, this.listeners.mistakes)
     this.checkWritable()
     this.checkLoad(checked.acks > 0 || checked.isTraced)
     return checked

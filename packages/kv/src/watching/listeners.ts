@@ -18,6 +18,7 @@ const PRINTED: readonly KvWarning['code'][] = [
   'links-blocked',
   'malformed',
   'missed',
+  'replaced',
   'storage',
   'unsent',
 ]
@@ -31,8 +32,6 @@ type QueuedEvent = { [Name in KvEventName]: readonly [Name, KvEventMap[Name]] }[
  */
 export class Listeners {
   readonly changes: ChangeLog
-  /** Receives the warnings about invalid arguments, and reports them as `bad-argument`. */
-  readonly mistakes = { warn: (text: string): void => this.report({ code: 'bad-argument', text }) }
   /** The warnings that will go to stderr, once each, if they occur while nobody listens. */
   readonly printable = new Set(PRINTED)
   private isPrinting = false

@@ -29,7 +29,7 @@ async function peers(store: KeyValueStore, list: Memberlist, count: number): Pro
 
 test('Attaching a promise names the missing await, and leaves the store free to attach', async () => {
   const { list, store } = await member('a')
-  await expect(store.attach(Promise.resolve(list))).rejects.toThrow('Put `await` before')
+  await expect(store.attach(Promise.resolve(list))).rejects.toThrow('Is `await` missing?')
   await expect(store.attach(list)).resolves.toBeUndefined()
 })
 
@@ -42,7 +42,7 @@ test('Opening a store on the promise of a storage names the missing await', asyn
 test('A search time that is text, as from an environment variable, is refused as text', async () => {
   const { list, store } = await member('a')
   await store.attach(list)
-  await expect(store.ready({ searchMs: '0' })).rejects.toThrow('searchMs is "0"')
+  await expect(store.ready({ searchMs: '0' })).rejects.toThrow('searchMs must be a number')
 })
 
 test('Stores on real sockets replicate writes without emitting message events to the application', {
@@ -77,7 +77,7 @@ test('attach() rejects if the store is already attached or closed', async () => 
 })
 
 test.each([
-  ['warns if the first is open', false, ['bad-argument']],
+  ['warns if the first is open', false, ['replaced']],
   ['does not warn if the first is closed', true, []],
 ])('Attaching a second store to a member %s', async (_, isClosed, expected) => {
   const { list, store } = await member('a')

@@ -1,5 +1,5 @@
 /**
- * Lets a warning suggest the right name. Each entry pairs one of our names with the names that
+ * Lets an error suggest the right name. Each entry pairs one of our names with the names that
  * users may know from Go, other libraries or our other packages.
  */
 const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
@@ -7,6 +7,7 @@ const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
   ['bind', /^(host|port|addr|address)$/],
   ['host', /^(addr|address|ip)$/],
   ['label', /^(app|cluster)$/],
+  ['app', /^(label|cluster)$/],
   ['storage', /^((data)?dir(ectory)?|path|folder)$/],
   ['ttlMs', /^(ex|px|expire|expiresin|maxage)$/],
   ['ifAbsent', /^(nx|ifnotexists)$/],
@@ -14,23 +15,6 @@ const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
   ['message', /^(msg|data)$/],
   ['fail', /^dead$/],
 ]
-
-/** The harm that an ignored option causes, by option name. Warnings append this sentence. */
-export const consequences = new Map([
-  ['secretKey', 'Without a key, gossip is not encrypted and anybody can join.'],
-  ['bind', 'By default, the member binds every interface, on the first free port from 7946.'],
-  ['bind.host', 'Without a host, the member may bind every interface.'],
-  ['label', 'Without a label, the member may join another cluster.'],
-  ['cidrsAllowed', 'By default, every address is allowed.'],
-  ['storage', 'Without a storage from openStorage(directory), nothing is stored on disk.'],
-  ['ttlMs', 'Without ttlMs, the key never expires.'],
-  ['prefix', 'Without a prefix, every key is included.'],
-  ['key', 'Without a key or a prefix, every key is included.'],
-  ['ifVersion', 'Without ifVersion, a newer value is overwritten.'],
-  ['ifAbsent', 'Unless ifAbsent is true, an existing value is overwritten.'],
-  ['acks', 'Without acks, the write may resolve before another member has it.'],
-  ['signal', 'Without a signal, it cannot be aborted.'],
-])
 
 const simple = (text: string): string => text.toLowerCase().replace(/[-_]/g, '')
 

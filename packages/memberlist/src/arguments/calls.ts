@@ -1,79 +1,53 @@
-import { realTimers } from '../clock.ts'
-import { printWarning } from '../user-errors.ts'
 import { plainCopy } from './copy.ts'
-import { mistakesIn, type Signature } from './mistakes.ts'
+import { firstMistake, type Mistake, type Signature } from './mistakes.ts'
 import { bitOf, bitsOf, structureOf, testOf } from './shape.ts'
-
-/** Receives the argument warnings of one member, store or cluster. Each text is sent only once. */
-interface WarningSink {
-  warn(text: string): void
-}
 
 type Method = (this: unknown, ...given: unknown[]) => unknown
 
-/** The maximum number of different warnings per sink, and of sentences per warning. */
-const MAX_WARNINGS = 100
-const MAX_SENTENCES = 20
-/**
- * These error codes mean that the call has rejected an argument. The error explains the mistake, so
- * we do not warn about it as well.
- */
-const REFUSALS = /^ERR_(KV_)?(CONFIG|OPTION|KEY|NAME)$/
-
-const stderr: WarningSink = { warn: (text) => printWarning(text) }
-const warned = new WeakMap<WarningSink, Set<string>>()
-/** True while a call with a bad argument runs, so that the calls it makes do not warn again. */
-let isInFaultyCall = false
+/** Creates a package's error for a wrong argument. `name` is that of the parameter or option. */
+export type Refusal = (text: string, name: string) => Error
 
 /**
- * @internal Checks the arguments of a package's public calls against their declared types. Earlier
- * releases accepted wrong arguments, so a mistake causes only a warning, and the call still runs.
+ * @internal Checks the arguments of a package's public calls against their declared types, and
+ * refuses unknown options, wrong types and extra arguments.
  */
 export class Calls {
+  private readonly refusal: Refusal
   private readonly signatures: Readonly<Record<string, Signature>>
+  private readonly rejecting: readonly string[]
 
-  constructor(signatures: Readonly<Record<string, Signature>>) {
+  /** @param rejecting the methods that return a promise, and so reject instead of throwing */
+  constructor(
+    refusal: Refusal,
+    signatures: Readonly<Record<string, Signature>>,
+    rejecting: readonly string[],
+  ) {
+    this.refusal = refusal
     this.signatures = signatures
+    this.rejecting = rejecting
   }
 
-  /** Checks the arguments of a function or constructor. Call it after the checks that throw. */
-  check(name: string, given: ArrayLike<unknown>, sink?: WarningSink): void {
-    this.warn(this.describe(name, given), sink)
+  /** Throws if the arguments of a function or constructor are wrong. */
+  check(name: string, given: ArrayLike<unknown>): void {
+    const error = this.errorOf(name, given)
+    if (error !== undefined) throw error
   }
 
   /** Makes the methods of a prototype or an object check their arguments. */
-  guard<Self extends object>(
-    type: string,
-    target: Self,
-    sinkOf?: (self: Self) => WarningSink,
-  ): void {
+  guard(type: string, target: object): void {
     for (const name of Object.keys(this.signatures)) {
       const key = name.slice(type.length + 1)
       if (!name.startsWith(`${type}.`) || !(key in target)) continue
       const method = Reflect.get(target, key) as Method
       const value = guarded(method, this.signatures[name], (self, given) => {
-        const call = (): unknown => Reflect.apply(method, self, given)
-        return this.run(name, given, call, self === undefined ? undefined : sinkOf?.(self as Self))
+        const error = this.errorOf(name, given)
+        if (error === undefined) return Reflect.apply(method, self, given)
+        if (this.rejecting.includes(name)) return Promise.reject(error)
+        throw error
       })
       Object.defineProperties(value, { name: { value: key }, length: { value: method.length } })
       Object.defineProperty(target, key, { value, configurable: true, writable: true })
     }
-  }
-
-  /**
-   * Checks and runs a call that creates a member. The member has no listeners yet, so warnings go
-   * to the logger in its options, or to stderr.
-   */
-  create<Result>(
-    name: string,
-    given: ArrayLike<unknown>,
-    call: (warn: (text: string) => void) => Result,
-  ): Result {
-    const { logger } = (given[0] ?? {}) as { logger?: { warn(data: object, text: string): void } }
-    const sink = logger
-      ? { warn: (text: string) => logger.warn({ code: 'bad-argument' }, text) }
-      : stderr
-    return this.run(name, given, () => call((text) => this.warn(text, sink)), sink)
   }
 
   /**
@@ -86,66 +60,15 @@ export class Calls {
     return plainCopy(structureOf(shape ?? 'object'), given) as Options
   }
 
-  /** Sends a warning to the sink, unless the sink has already received the same text. */
-  warn(text: string | undefined, sink = stderr): void {
-    const texts = warned.get(sink) ?? new Set()
-    if (text === undefined || texts.has(text) || texts.size >= MAX_WARNINGS) return
-    warned.set(sink, texts.add(text))
+  private errorOf(name: string, given: ArrayLike<unknown>): Error | undefined {
+    let mistake: Mistake | undefined
     try {
-      sink.warn(text)
+      mistake = firstMistake(this.signatures[name], given)
     } catch {
-      printWarning(text)
+      // A proxy, as from a configuration library, may throw when it is inspected. The call reads
+      // only the options that it knows, and may still work.
     }
-  }
-
-  /** Runs the call and warns about its bad arguments, unless the call itself rejects them. */
-  private run<Result>(
-    name: string,
-    given: ArrayLike<unknown>,
-    call: () => Result,
-    sink: WarningSink | undefined,
-  ): Result {
-    let text = this.describe(name, given)
-    if (text === undefined) return call()
-    const warn = (): void => {
-      this.warn(text, sink)
-      text = undefined
-    }
-    const failed = (error: unknown): never => {
-      if (REFUSALS.test(String((error as { code?: unknown } | null)?.code))) text = undefined
-      throw error
-    }
-    let result: Result | undefined
-    try {
-      isInFaultyCall = true
-      result = call()
-    } catch (error) {
-      return failed(error)
-    } finally {
-      isInFaultyCall = false
-      if (!(result instanceof Promise)) warn()
-    }
-    if (!(result instanceof Promise)) return result
-    // The promise may never settle, so do not wait for it: warn once the pending microtasks have
-    // run. If the call refuses its arguments, its promise has rejected by then, which cancels the
-    // warning.
-    realTimers.queueMicrotask(() => realTimers.nextTick(warn))
-    return result.catch(failed).finally(warn) as Result
-  }
-
-  private describe(name: string, given: ArrayLike<unknown>): string | undefined {
-    if (isInFaultyCall) return undefined
-    try {
-      const mistakes = [...new Set(mistakesIn(this.signatures[name], given))].slice(
-        0,
-        MAX_SENTENCES,
-      )
-      return mistakes.length === 0 ? undefined : `${name}: ${mistakes.join(' ')}`
-    } catch {
-      // If an argument is a proxy, inspecting it may throw. The call itself might still work, so
-      // skip the check.
-      return undefined
-    }
+    return mistake && this.refusal(`${name}: ${mistake.text}`, mistake.name)
   }
 }
 
@@ -164,16 +87,6 @@ function guarded(
   // Calling a validation function would cost as much as a fast method itself. So common arguments,
   // such as strings and `undefined`, are accepted by a bit mask instead.
   const [bits1, bits2, bits3, bits4] = all.map(bitsOf)
-  /**
-   * Counts bad calls per object. Building a warning is slow, so after many bad calls only an
-   * occasional one is examined.
-   */
-  const failures = new WeakMap<object, number>()
-  const isDue = (self: object): boolean => {
-    const times = (failures.get(self) ?? 0) + 1
-    failures.set(self, times)
-    return times <= MAX_WARNINGS || times % 1_009 === 0
-  }
   return function (a, b, c, d, e) {
     const fits =
       (bitOf(a) & bits1 || first(a)) &&
@@ -181,7 +94,6 @@ function guarded(
       (bitOf(c) & bits3 || third(c)) &&
       (bitOf(d) & bits4 || fourth(d)) &&
       e === undefined
-    if (fits || !isDue(this ?? method)) return method.call(this, a, b, c, d)
-    return inspect(this, [a, b, c, d, e])
+    return fits ? method.call(this, a, b, c, d) : inspect(this, [a, b, c, d, e])
   }
 }

@@ -55,8 +55,17 @@ const tests: Readonly<Record<string, Test | undefined>> = {
   instance: (given) => Object(given) === given && !(given instanceof Promise),
 }
 
-/** Compiles a shape into a function that tests whether a value matches the shape. */
+/** The shapes all come from the generated tables, so this map is bounded. */
+const compiled = new Map<Shape, Test>()
+
+/** Returns a function that tests whether a value matches the shape. */
 export function testOf(shape: Shape): Test {
+  const test = compiled.get(shape) ?? compile(shape)
+  compiled.set(shape, test)
+  return test
+}
+
+function compile(shape: Shape): Test {
   const { is, each, fields } = structureOf(shape)
   const alternatives = is.split('|').map((kind): Test => {
     if (kind === 'object' && fields !== undefined) return testOfFields(fields)

@@ -29,8 +29,6 @@ export interface MemberlistInternals {
   readonly unfinished?: UnfinishedWork
   /** Warns that a callback has failed. An application's fake of a member may lack it. */
   callbackFailed?(what: string, error: unknown): void
-  /** The sink for warnings about bad arguments. */
-  readonly mistakes: { warn(text: string): void }
   /**
    * A warning message with advice. It is set when a test shows that a peer cannot reach our
    * advertised address, and cleared when a peer does reach it.
@@ -130,9 +128,6 @@ export function createInternals(
     messages: new Messages(node),
     unfinished: node.unfinished,
     callbackFailed: (what, error) => node.warnings.callbackFailed(what, error),
-    get mistakes() {
-      return node.warnings.mistakes
-    },
     get addressProblem() {
       return node.ownAddress.problem
     },

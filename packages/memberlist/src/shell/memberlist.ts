@@ -34,6 +34,7 @@ import type { CreateOptions } from './setup/options.ts'
 import {
   advertised,
   checkMeta,
+  closingOnFailure,
   fitted,
   givenTransport,
   joinPort,
@@ -74,7 +75,7 @@ export class Memberlist implements AsyncDisposable {
 
   static {
     calls.guard('Keyring', Keyring.prototype)
-    calls.guard('Memberlist', Memberlist.prototype, (list) => list.internal.mistakes)
+    calls.guard('Memberlist', Memberlist.prototype)
   }
 
   private constructor(node: MemberlistNode, addressOptions: AddressOptions) {
@@ -95,14 +96,18 @@ export class Memberlist implements AsyncDisposable {
    * const list = await Memberlist.create({ name: 'web-1', bind: { host: '10.0.0.5', port: 7946 } })
    * ```
    * @throws MemberlistError with the code
-   * - `ERR_CONFIG`, `ERR_KEY` or `ERR_ADDRESS` if an option is invalid
+   * - `ERR_CONFIG`, `ERR_KEY` or `ERR_ADDRESS` if an option is invalid, or if there is neither a key
+   *   nor `bind.host` nor a transport
    * - `ERR_ADDRESS_IN_USE` or `ERR_BIND` if it cannot listen at the address
    * - `ERR_TOO_LARGE` if the metadata is too long
    * - `ERR_DELEGATE` if the delegate's `nodeMeta` fails
    */
   static create(options: CreateOptions = {}): Promise<Memberlist> {
-    const create = (): Promise<Memberlist> => Memberlist.createIn(defaultMemberEnvironment, options)
-    return detached(() => calls.create('Memberlist.create', arguments, create))
+    const given = arguments
+    return detached(async () => {
+      await closingOnFailure(options, () => calls.check('Memberlist.create', given))
+      return await Memberlist.createIn(defaultMemberEnvironment, options)
+    })
   }
 
   /** @internal Like `create`, with another clock and source of randomness. */

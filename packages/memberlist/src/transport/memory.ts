@@ -74,8 +74,10 @@ export class MemoryNetwork {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_ADDRESS, ERR_CONFIG
    */
   transport(endpoint: Endpoint, options: MemoryTransportOptions = {}): Promise<MemoryTransport> {
-    calls.check('MemoryNetwork.transport', arguments)
-    return new Promise((resolve) => resolve(this.bind(endpoint, options)))
+    return new Promise((resolve) => {
+      calls.check('MemoryNetwork.transport', arguments)
+      resolve(this.bind(endpoint, options))
+    })
   }
 
   private bind(endpoint: Endpoint, options: MemoryTransportOptions): MemoryTransport {

@@ -29,8 +29,7 @@ export function spanText({ bytes, start, end }: Span): string {
 }
 
 export function bytesFromText(text: string): Uint8Array {
-  // Plain JavaScript may look up a member by `undefined`, which the native codec accepts.
-  if (typeof text === 'string' && text.length <= SHORT_LENGTH) {
+  if (text.length <= SHORT_LENGTH) {
     const bytes = new Uint8Array(text.length)
     let index = 0
     for (; index < text.length && text.charCodeAt(index) < 0x80; index++) {

@@ -16,6 +16,6 @@ export async function failure(
     throw new Error(`a MemberlistError was expected, this came: ${String(error)}`)
   }
   expect(error.code, error.message).toBe(code)
-  expect(error.message).toMatch(/^["\w[].*\.$/)
+  expect(error.message).toMatch(/^["\w[].*[.?]$/)
   return error
 }

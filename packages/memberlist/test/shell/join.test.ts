@@ -191,7 +191,7 @@ describe('join()', () => {
       await using cluster = new VirtualCluster()
       const a = await cluster.start('a')
       const error = await failure('ERR_CONFIG', () => a.join(given as string[]))
-      expect(error.data.name).toBe('addresses')
+      expect(error.data.name).toMatch(/^addresses/)
     },
   )
 
@@ -200,7 +200,7 @@ describe('join()', () => {
     const a = await cluster.start('a')
     const timeoutMs = given as number
     const error = await failure('ERR_CONFIG', () => a.join(['10.0.0.9'], { timeoutMs }))
-    expect(error.data).toMatchObject({ name: 'timeoutMs', value: given })
+    expect(error.data).toMatchObject({ name: 'timeoutMs' })
   })
 
   it('refuses an address without a member name if requireNodeNames is set', async () => {

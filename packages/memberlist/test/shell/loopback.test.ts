@@ -61,8 +61,9 @@ async function until(list: Memberlist, holds: (event?: MemberlistEvent) => boole
 
 it('a member that advertises an IPv6 address without bind.host is reachable there', async () => {
   needs('IPv6')
-  const seed = await start('seed', { bind: { host: '::1', port: 0 } })
-  const list = await start('other', { bind: { port: 0 }, advertise: { host: '::1' } })
+  const secretKey = new Uint8Array(16)
+  const seed = await start('seed', { bind: { host: '::1', port: 0 }, secretKey })
+  const list = await start('other', { bind: { port: 0 }, advertise: { host: '::1' }, secretKey })
   await list.join([addressOf(seed)])
   await until(seed, () => seed.members.length === 2)
   const received = until(list, (event) => event?.type === 'message')

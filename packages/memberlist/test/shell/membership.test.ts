@@ -77,10 +77,10 @@ describe('a cluster', () => {
     expect(a.stats().streams.blocked).toBe(0)
   })
 
-  it('finds no member if the name is undefined', async () => {
+  it('refuses to look up a member if the name is undefined', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
-    expect(a.member(undefined)).toBeUndefined()
+    expect(() => a.member(undefined)).toThrow('name must be a string')
   })
 
   it('detects no failures if probeIntervalMs is 0', async () => {

@@ -303,7 +303,7 @@ describe('a message to one member', () => {
     for (const wrong of wrongs) {
       const given = wrong as Uint8Array
       const error = await failure('ERR_CONFIG', () => a.broadcast(given))
-      expect(error.message).toContain('it must be a string or a Uint8Array')
+      expect(error.message).toContain('must be a Uint8Array or a string')
       await failure('ERR_CONFIG', () => a.send('a', given))
       await failure('ERR_CONFIG', () => a.sendReliable('a', given))
     }

@@ -33,14 +33,14 @@ async function refusal(options: object): Promise<MemberlistError> {
   expect(open).not.toHaveBeenCalled()
   if (!(error instanceof MemberlistError)) throw new Error(`not refused: ${String(error)}`)
   expect(errorCodes).toContain(error.code)
-  expect(error.message, 'a message is whole sentences on one line').toMatch(/^["A-Z\w].*\.$/)
+  expect(error.message, 'a message is whole sentences on one line').toMatch(/^["A-Z\w].*[.?]$/)
   expect(error.message).not.toContain('\n')
   return error
 }
 
 function unusable({ default: value, min = 0, max = 0 }: SettingDefinition): unknown[] {
-  if (typeof value === 'boolean') return ['yes', 1, null]
-  return [min - 1, max + 1, min + 0.5, Number.NaN, Number.POSITIVE_INFINITY, '5', null, true]
+  if (typeof value === 'boolean') return [null]
+  return [min - 1, max + 1, min + 0.5, Number.POSITIVE_INFINITY, null]
 }
 
 function rangeOf({ default: value, min, max }: SettingDefinition): string {
@@ -54,13 +54,18 @@ describe('validating settings in Memberlist.create', () => {
       for (const value of unusable(definition)) {
         const error = await refusal({ [name]: value })
         const expected = rangeOf(definition)
-        const shown = typeof value === 'string' ? `"${value}"` : String(value)
         expect(error.code).toBe('ERR_CONFIG')
         expect(error.data).toEqual({ name, value, expected })
-        expect(error.message).toBe(`${name} is ${shown}; it must be ${expected}.`)
+        expect(error.message).toBe(`${name} is ${value}; it must be ${expected}.`)
       }
     },
   )
+
+  it.each(Object.keys(settingDefinitions))('refuses %s of another type', async (name) => {
+    for (const value of ['5', Number.NaN]) {
+      expect(await refusal({ [name]: value })).toMatchObject({ code: 'ERR_CONFIG', data: { name } })
+    }
+  })
 
   it('refuses a probe timeout that is not below the probe interval', async () => {
     const error = await refusal({ probeIntervalMs: 500, probeTimeoutMs: 500 })
@@ -88,45 +93,65 @@ describe('validating options in Memberlist.create', () => {
   const cases: readonly [what: string, options: object, code: string, words: string][] = [
     ['an empty name', { name: '' }, 'ERR_CONFIG', 'name is ""; it must be 1 to 255 bytes'],
     ['a name of 256 bytes', { name: 'é'.repeat(128) }, 'ERR_CONFIG', '1 to 255 bytes of text'],
-    ['a name that is no text', { name: 7 }, 'ERR_CONFIG', 'name is 7; it must be 1 to 255'],
+    ['a name that is no text', { name: 7 }, 'ERR_CONFIG', 'name must be a string'],
     ['a label of 256 bytes', { label: 'x'.repeat(256) }, 'ERR_CONFIG', 'at most 255 bytes'],
-    ['a label that is no text', { label: 7 }, 'ERR_CONFIG', 'label is 7; it must be at most 255'],
+    ['a name with a line break after it', { name: 'web\n' }, 'ERR_CONFIG', 'without spaces'],
+    ['a label with a space before it', { label: ' shop' }, 'ERR_CONFIG', 'without spaces'],
+    ['no key and no address', { bind: undefined }, 'ERR_CONFIG', 'Set secretKey, or set bind.host'],
+    ['no key and only a port', { bind: { port: 0 } }, 'ERR_CONFIG', 'has no secretKey'],
+    ['an empty keyring', { bind: {}, keyring: new Keyring() }, 'ERR_CONFIG', 'has no secretKey'],
+    ['a label that is no text', { label: 7 }, 'ERR_CONFIG', 'label must be a string'],
     [
       'metadata of 513 bytes',
       { meta: new Uint8Array(513) },
       'ERR_TOO_LARGE',
       '513 bytes; the maximum is 512',
     ],
-    ['metadata that is a number', { meta: 7 }, 'ERR_CONFIG', 'meta is 7; it must be'],
+    ['metadata that is a number', { meta: 7 }, 'ERR_CONFIG', 'meta must be a Uint8Array'],
     ['a key of 15 bytes', { secretKey: new Uint8Array(15) }, 'ERR_KEY', 'A key of 15 bytes'],
     ['a key of 33 bytes', { secretKey: new Uint8Array(33) }, 'ERR_KEY', 'A key of 33 bytes'],
     ['a key that is no bytes', { secretKey: 'c2VjcmV0' }, 'ERR_KEY', 'secretKey must be'],
     ['a keyring that is none', { keyring: [] }, 'ERR_CONFIG', 'keyring is '],
     ['a host name to bind to', { bind: { host: 'localhost' } }, 'ERR_ADDRESS', '"localhost"'],
-    ['an address to bind to that is a text', { bind: '10.0.0.5' }, 'ERR_CONFIG', 'bind is "10.0.'],
+    [
+      'an address to bind to that is a text',
+      { bind: '10.0.0.5' },
+      'ERR_CONFIG',
+      'such as { host }',
+    ],
     ['no address to bind to', { bind: null }, 'ERR_CONFIG', 'bind is null; it must be an object'],
-    ['an address to tell that is a text', { advertise: '::1' }, 'ERR_CONFIG', 'advertise is "::1"'],
-    ['another time to ask', { delegate: { mergeWhen: 'allways' } }, 'ERR_CONFIG', 'mergeWhen is'],
-    ['a host that is no text', { bind: { host: 7 } }, 'ERR_ADDRESS', 'bind.host is "7"'],
+    ['an address to tell that is a text', { advertise: '::1' }, 'ERR_CONFIG', 'such as { host }'],
+    ['another time to ask', { delegate: { mergeWhen: 'allways' } }, 'ERR_CONFIG', '"always"?'],
+    ['a host that is no text', { bind: { host: 7 } }, 'ERR_CONFIG', 'bind.host must be a string'],
     ['a port below 0', { bind: { port: -1 } }, 'ERR_CONFIG', 'bind.port is -1'],
     ['a port above 65535', { bind: { port: 65_536 } }, 'ERR_CONFIG', 'bind.port is 65536'],
-    ['a port that is no number', { bind: { port: '1' } }, 'ERR_CONFIG', 'bind.port is "1"'],
+    ['a port that is no number', { bind: { port: '1' } }, 'ERR_CONFIG', 'must be a number'],
     ['a host name to tell', { advertise: { host: 'db-3' } }, 'ERR_ADDRESS', 'advertise.host'],
     ['a wildcard to tell', { advertise: { host: '0.0.0.0' } }, 'ERR_ADDRESS', 'advertise.host'],
     ['a port to tell above 65535', { advertise: { port: 65_536 } }, 'ERR_CONFIG', '65536'],
     ['a network that is none', { cidrsAllowed: ['10.0.0.0'] }, 'ERR_CONFIG', '"10.0.0.0"'],
-    ['a network that is no text', { cidrsAllowed: [7] }, 'ERR_CONFIG', '"7" is not a network'],
+    ['a network that is no text', { cidrsAllowed: [7] }, 'ERR_CONFIG', 'must be a string'],
     ['networks that are no list', { cidrsAllowed: '10.0.0.0/8' }, 'ERR_CONFIG', 'cidrsAllowed'],
-    ['a transport without await', { transport: Promise.resolve() }, 'ERR_CONFIG', 'type Promise'],
+    ['a transport without await', { transport: Promise.resolve() }, 'ERR_CONFIG', '`await`'],
     ['a function as the transport', { transport: () => {} }, 'ERR_CONFIG', 'is a function'],
-    ['the name of a transport', { transport: 'tcp' }, 'ERR_CONFIG', 'transport is "tcp"'],
-    ['false as the transport', { transport: false }, 'ERR_CONFIG', 'transport is false'],
+    ['the name of a transport', { transport: 'tcp' }, 'ERR_CONFIG', 'not a string'],
+    ['false as the transport', { transport: false }, 'ERR_CONFIG', 'not a boolean'],
   ]
 
   it.each(cases)('refuses %s', async (_what, options, code, words) => {
     const error = await refusal(options)
     expect(error.message).toContain(words)
     expect(error.code).toBe(code)
+  })
+
+  it.each([
+    ['a key', { secretKey: new Uint8Array(16) }],
+    ['a keyring', { keyring: new Keyring([new Uint8Array(16)]) }],
+    ['0.0.0.0 as bind.host', { bind: { host: '0.0.0.0' } }],
+  ])('goes on to listen on all addresses with %s', async (_, options) => {
+    open.mockRejectedValueOnce(new Error('not opened'))
+    await Memberlist.create(options).catch(() => undefined)
+    expect(open.mock.calls[0][0].host).toBe('0.0.0.0')
   })
 
   it('closes the given transport if an option is invalid', async () => {

@@ -224,10 +224,9 @@ describe("a member's links", () => {
 
   it('warn if a later opening asks for another port', async () => {
     const { list } = await member('a')
-    const texts = []
-    list.on('warning', ({ text }) => texts.push(text))
+    using warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
     await MemberLinks.open(list, { port: 1 })
-    expect(texts.join()).toMatch(/The port 1 is ignored/)
+    expect(warn.mock.calls.join()).toMatch(/The port 1 is ignored/)
   })
 
   it('are withdrawn with their last user, and can be opened again', async () => {

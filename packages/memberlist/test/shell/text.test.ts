@@ -93,7 +93,11 @@ describe('A member that advertises an IPv6 address on a machine without IPv6', (
       return Promise.reject(new MemberlistError('ERR_BIND', 'There is no IPv6.', { data }))
     })
     onTestFinished(() => spy.mockRestore())
-    await Memberlist.create({ bind, advertise: { host: 'fd00::1' } }).then(
+    await Memberlist.create({
+      bind,
+      secretKey: new Uint8Array(16),
+      advertise: { host: 'fd00::1' },
+    }).then(
       (list) => list.shutdown(),
       (error) => hosts.push(error.code),
     )

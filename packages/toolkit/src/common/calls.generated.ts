@@ -1,8 +1,9 @@
 // Generated from the public types by `npm run surface -- --write`.
 import { Calls } from '@hearsay/memberlist/internal'
+import { HearsayError } from './errors.ts'
 const shape1 = { is: 'object', fields: { protocolVersion: 'number', delegateProtocolVersion: 'number', delegateProtocolMin: 'number', delegateProtocolMax: 'number', tcpTimeoutMs: 'number', indirectChecks: 'number', retransmitMultiplier: 'number', suspicionMultiplier: 'number', suspicionMaxTimeoutMultiplier: 'number', pushPullIntervalMs: 'number', probeIntervalMs: 'number', probeTimeoutMs: 'number', disableTcpPings: 'boolean', crashWatch: 'boolean', awarenessMaxMultiplier: 'number', gossipIntervalMs: 'number', gossipNodes: 'number', gossipToTheDeadMs: 'number', gossipVerifyIncoming: 'boolean', gossipVerifyOutgoing: 'boolean', enableCompression: 'boolean', handoffQueueDepth: 'number', udpBufferSize: 'number', deadNodeReclaimMs: 'number', requireNodeNames: 'boolean', skipInboundLabelCheck: 'boolean', queueCheckIntervalMs: 'number', reconnectIntervalMs: 'number', reconnectTimeoutMs: 'number', maxIncarnationJump: 'number', latenessThresholdMs: 'number', userMessageShare: 'number', maxMembers: 'number', maxQueuedBroadcasts: 'number', maxQueuedBytes: 'number', maxStreams: 'number' } }
 const shape2 = { is: 'object|undefined', fields: { app: 'string', name: 'string', join: { is: '"auto"|array|function', each: 'instance|string' }, key: { is: 'array|string', each: 'string' }, meta: 'instance', minimum: 'any', insecure: 'boolean', thread: 'boolean', signals: 'boolean', bind: { is: 'object', fields: { host: 'string', port: 'any' } }, advertise: { is: 'object', fields: { host: 'string', port: 'any' } }, linkPort: 'any', advertiseLinkPort: 'any', coordinator: 'instance|string', bootstrapTimeoutMs: 'number', drainTimeoutMs: 'number', leaseMs: 'number', settings: shape1, logger: 'boolean|instance' } }
-export const calls = /* @__PURE__ */ new Calls({
+export const calls = /* @__PURE__ */ new Calls((text, name) => new HearsayError(name === 'name' || name === 'id' ? 'ERR_NAME' : 'ERR_CONFIG', text), {
   'Cluster.ask': { to: 'instance|string', name: 'string', data: 'any', options: { is: 'object|undefined', fields: { timeoutMs: 'number', signal: 'AbortSignal' } } },
   'Cluster.claim': { key: 'string', options: { is: 'object', fields: { ttlMs: 'number', timeoutMs: 'number' } } },
   'Cluster.handle': { name: 'string', handler: 'function' },
@@ -74,4 +75,4 @@ export const calls = /* @__PURE__ */ new Calls({
   'new ExpressStore': { name: 'string', options: { is: 'object|undefined', fields: { exact: 'boolean', cluster: 'Promise|instance' } } },
   'new HearsayThrottlerStorage': { options: { is: 'object|undefined', fields: { exact: 'boolean', cluster: 'Promise|instance' } } },
   'postgres': { connection: 'instance|string|undefined', options: { is: 'object|undefined', fields: { leaseMs: 'number', schema: 'string' } } },
-})
+}, ['Cluster.ask', 'Cluster.claim', 'Cluster.leave', 'Cluster.lock', 'Cluster.overview', 'Cluster.ready', 'Limiter.peek', 'Limiter.reset', 'Limiter.take', 'Objects.locate', 'Presence.ready', 'ReplicatedMap.delete', 'ReplicatedMap.set', 'Streams.cancel', 'Streams.read', 'Streams.start', 'TestNetwork.advance', 'TestNetwork.block', 'TestNetwork.close', 'TestNetwork.join', 'Topic.publish', 'Topic.ready'])

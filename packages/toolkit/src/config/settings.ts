@@ -214,7 +214,6 @@ export function clusterSettings(
     readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'] ?? flyAddress)
   const { logger = onConsole } = given
   const log = logger === false ? silent : escaping(logger)
-  calls.check('joinCluster', [options], log)
   // The `settings` option replaces HEARSAY_SET instead of being merged with it. Merging could
   // enable an insecure setting that was left in the variable by mistake.
   if (given.settings && environment['HEARSAY_SET']) {

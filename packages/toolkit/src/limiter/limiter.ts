@@ -90,7 +90,7 @@ export class Limiter {
   private options: LimiterOptions
 
   static {
-    calls.guard('Limiter', Limiter.prototype, ({ host }) => host.logger)
+    calls.guard('Limiter', Limiter.prototype)
   }
 
   /** @throws HearsayError ERR_CONFIG */

@@ -54,7 +54,7 @@ export class ReplicatedMap<Value = unknown> {
   private readonly changes: Emitter<[change: MapChange<Value>]>
 
   static {
-    calls.guard('ReplicatedMap', ReplicatedMap.prototype, ({ host }) => host.logger)
+    calls.guard('ReplicatedMap', ReplicatedMap.prototype)
   }
 
   constructor(name: string, host: MapHost) {

@@ -113,7 +113,7 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
   }
 
   static {
-    calls.guard('Objects', NamedObjects.prototype, ({ node }) => node.logger)
+    calls.guard('Objects', NamedObjects.prototype)
   }
 
   constructor(

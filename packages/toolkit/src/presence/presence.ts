@@ -94,7 +94,7 @@ export class Presence<Meta = unknown> {
   private isEmitting = false
 
   static {
-    calls.guard('Presence', Presence.prototype, ({ host }) => host.logger)
+    calls.guard('Presence', Presence.prototype)
   }
 
   constructor(name: string, { graceMs = 5_000 }: PresenceOptions, host: PresenceHost<Meta>) {

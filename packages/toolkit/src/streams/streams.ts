@@ -91,7 +91,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   private readonly client: StreamClient
 
   static {
-    calls.guard('Streams', NamedStreams.prototype, ({ node }) => node.logger)
+    calls.guard('Streams', NamedStreams.prototype)
   }
 
   constructor(

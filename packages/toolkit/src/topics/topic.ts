@@ -97,7 +97,7 @@ export class Topic<Data> {
   private gapCount = 0
 
   static {
-    calls.guard('Topic', Topic.prototype, (topic) => topic.host)
+    calls.guard('Topic', Topic.prototype)
   }
 
   constructor(name: string, host: TopicHost) {

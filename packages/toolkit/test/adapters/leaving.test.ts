@@ -152,9 +152,9 @@ it("a NestJS app stays in the cluster until a global module's shutdown hook has 
 it.each([
   [[{ close() {}, listen() {} }], 'takes a Node server'],
   [[null], 'takes a Node server'],
-  [[[], () => undefined], 'takes options such as'],
-  [[[], { delay: 5 }], 'has no option "delay"'],
-  [[[], { delayMs: '5' }], 'a number of milliseconds'],
+  [[[], () => undefined], 'must be an object such as'],
+  [[[], { delay: 5 }], 'Did you mean delayMs?'],
+  [[[], { delayMs: '5' }], 'delayMs must be a number'],
   [[[], { delayMs: Number.POSITIVE_INFINITY }], 'finite'],
   [[[], { afterLeave: Promise.resolve() }], 'afterLeave must be a function'],
 ])('shutDownOnSignal refuses the arguments %j', async (given, text) => {

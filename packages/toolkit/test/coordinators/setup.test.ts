@@ -83,9 +83,7 @@ it('the option `coordinator` accepts the same text as HEARSAY_COORDINATOR, but n
 })
 
 it('joinCluster suggests `app` for the unknown option `label`', () => {
-  expect(() => checkOptions({ label: 'shop' })).toThrow(
-    /^joinCluster has no option "label". Use `app`/,
-  )
+  expect(() => checkOptions({ label: 'shop' })).toThrow('Did you mean app?')
 })
 
 it('sslrootcert=system in a PostgreSQL URL becomes sslmode=verify-full', () => {
@@ -143,8 +141,11 @@ it.each([
 ])(
   'fence() lists the supported transaction types when it is given an unsupported value (case %#)',
   async (fenceOn, resource) => {
+    for (const given of [undefined, null, 'BEGIN']) {
+      await expect(fenceOn(given, { token: 1n, resource })).rejects.toThrow('must be an object')
+    }
     const withOtherResults = { query: () => Promise.resolve({ count: 1 }) }
-    for (const given of [undefined, null, 'BEGIN', {}, { sequelize: null }, withOtherResults]) {
+    for (const given of [{}, { sequelize: null }, withOtherResults]) {
       await expect(fenceOn(given, { token: 1n, resource })).rejects.toMatchObject({
         code: 'ERR_CONFIG',
         message: expect.stringContaining('needs the transaction of Prisma, Drizzle, Kysely'),

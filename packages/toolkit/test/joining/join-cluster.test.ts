@@ -129,11 +129,11 @@ describe('joinCluster', () => {
 
   it.each<[object | null, string]>([
     [{ label: 'shop' }, 'no option "label"'],
-    [{ join: '10.0.0.5' }, "a list such as ['10.0.0.5']"],
+    [{ join: '10.0.0.5' }, 'Did you mean ["10.0.0.5"]?'],
     [{ meta: { open: () => 1 } }, '`open` is of type Function'],
     [{ bind: '127.0.0.1' }, 'such as { host'],
     [{ logger: {} }, 'the functions info and warn'],
-    [{ settings: { probeMs: 1 } }, 'no setting "probeMs"'],
+    [{ settings: { probeMs: 1 } }, 'no option "settings.probeMs"'],
     [null, 'an object, not: null'],
   ])('rejects the invalid options %j with a clear message', async (options, text) => {
     await expect(joinCluster(options as typeof here)).rejects.toThrow(text)

@@ -78,10 +78,8 @@ it('health() reports a problem when a peer keeps answering rate limit calls late
   expect(codes()).toEqual([])
 })
 
-it('cluster.limiter() warns once about an unknown option', async () => {
-  const { members, warnings } = await virtualCluster(1)
+it('cluster.limiter() refuses an unknown option', async () => {
+  const { members } = await virtualCluster(1)
   const options = { limit: 1, windowMs: 1, blockMs: 5 }
-  members[0].limiter('api', options)
-  members[0].limiter('api', options)
-  expect(warnings).toEqual([expect.stringContaining('ignores "blockMs"')])
+  expect(() => members[0].limiter('api', options)).toThrow('no option "blockMs"')
 })

@@ -140,13 +140,13 @@ describe('a limiter', () => {
   })
 
   it.each([
-    ['a key that is not a string', undefined, 1],
-    ['a cost above the limit', 'ann', 6],
-    ['a cost of 0', 'ann', 0],
-    ['a cost of NaN', 'ann', Number.NaN],
-  ])('rejects %s', async (_what, key, cost) => {
+    ['a key that is not a string', undefined, 1, 'key must be a string'],
+    ['a cost above the limit', 'ann', 6, '"logins"'],
+    ['a cost of 0', 'ann', 0, '"logins"'],
+    ['a cost of NaN', 'ann', Number.NaN, 'cost must be a number'],
+  ])('rejects %s', async (_what, key, cost, text) => {
     const processes = new Processes({ limit: 5, windowMs: 1_000 })
-    await expect(processes.take(1, key as string, cost)).rejects.toThrow(/"logins"/)
+    await expect(processes.take(1, key as string, cost)).rejects.toThrow(text)
   })
 
   it('rejects a missing or invalid limit or windowMs', () => {

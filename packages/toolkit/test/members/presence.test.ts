@@ -376,6 +376,6 @@ describe('presence keys that are tracked on demand', () => {
   })
 
   it('require `onDemand` to be a boolean', () => {
-    expect(() => other.presence('lobby', { onDemand: 'yes' })).toThrow('true or false')
+    expect(() => other.presence('lobby', { onDemand: 'yes' })).toThrow('must be a boolean')
   })
 })

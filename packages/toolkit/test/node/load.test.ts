@@ -189,5 +189,5 @@ it('topic, map, presence and cluster listeners are removed when their signal abo
   expect(sources.map(({ isInUse }) => isInUse)).toEqual([false, false, false])
   await world.join()
   expect(heard).toEqual([])
-  expect(() => topic.on('gap', () => undefined, { signal: 1 })).toThrow('AbortController')
+  expect(() => topic.on('gap', () => undefined, { signal: 1 })).toThrow('AbortSignal')
 })

@@ -84,7 +84,7 @@ it('the `rebalance` event fires when registering a handler moves keys between pr
 it('owners() rejects an invalid key, and the error of ask() mentions `minimum` when too few processes are running', async () => {
   const { cluster } = (await deploy(1, { minimum: 2 })).all[0]
   cluster.handle('edit', () => 1)
-  expect(() => cluster.owners(7 as never, 2)).toThrow('must be text')
+  expect(() => cluster.owners(7 as never, 2)).toThrow('must be a string')
   await expect(cluster.ask({ owner: 'key' }, 'edit', 1)).rejects.toThrow('`minimum`')
 })
 

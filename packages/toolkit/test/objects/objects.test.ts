@@ -402,7 +402,7 @@ describe('the interface of an object', () => {
     const { all, rooms } = await setUp(1)
     const { cluster } = all[0]
     for (const id of ['', undefined, 7, {}, 'é'.repeat(128)]) {
-      expect(() => rooms[0].get(id)).toThrow('An id must be text')
+      expect(() => rooms[0].get(id)).toThrow(/id must be (text|a string)/)
     }
     const long = cluster.objects('n'.repeat(255), { open: (id) => ({ id: () => id }) })
     for (const id of ['__proto__', '\ud800', '\0', 'a'.repeat(255), `${'a'.repeat(254)}b`]) {

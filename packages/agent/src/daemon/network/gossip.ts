@@ -68,5 +68,5 @@ async function openTransport({
 
 /** Prints the warnings that point to a bug in the agent, with their stack. */
 function printMistake({ code, err }: { code?: string; err?: unknown }, text: string): void {
-  if (code === 'callback-failed' || code === 'bad-argument') printWarning(text, err)
+  if (code === 'callback-failed') printWarning(text, err)
 }

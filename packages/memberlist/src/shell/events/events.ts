@@ -92,14 +92,9 @@ export type WarningCode =
   | 'links-crowded'
   /**
    * A hook, listener or `beforeLeave` task of the application failed. This includes a hook that
-   * returned text instead of bytes. The member continues.
+   * returned the wrong type. The member continues.
    */
   | 'callback-failed'
-  /**
-   * A call got an unknown option or an argument of the wrong type, or a hook that must return a
-   * boolean returned another type.
-   */
-  | 'bad-argument'
   /** The transport reports a problem, such as a TLS certificate that was refused. */
   | 'transport'
   /**

@@ -61,10 +61,6 @@ export class Warnings {
     RejectionReason,
     number
   >
-  /** The sink for warnings about bad arguments. */
-  readonly mistakes = {
-    warn: (text: string): void => this.report({ type: 'warning', code: 'bad-argument', text }),
-  }
   /** The delegate hooks that have already caused a warning about their return value. */
   private readonly faultyHooks = new Set<string>()
   private readonly warnedAt = new Map<string, number>()
@@ -169,7 +165,8 @@ export class Warnings {
     if (typeof answer === 'boolean' || this.faultyHooks.has(hook)) return
     this.faultyHooks.add(hook)
     const returned = `The delegate's ${hook} returned ${kindOf(answer)}`
-    this.mistakes.warn(`${returned}, so ${consequence}. Return true or false.`)
+    const text = `${returned}, so ${consequence}. Return true or false.`
+    this.report({ type: 'warning', code: 'callback-failed', text })
   }
 
   /**

@@ -3,8 +3,8 @@
 import { Buffer } from 'node:buffer'
 import { withInherited } from '../../arguments/copy.ts'
 import { kindOf } from '../../arguments/shape.ts'
-import { calls } from '../../calls.generated.ts'
 import { detached } from '../../context.ts'
+import { MemberlistError } from '../../errors.ts'
 import { parseArray } from '../../links/content.ts'
 import type { IncomingRequest, OutgoingResponse } from '../../links/requests/types.ts'
 import type { Memberlist } from '../memberlist.ts'
@@ -65,9 +65,8 @@ function answerTo(
     const result = detached(() => answer(question, request.from))
     if (result instanceof Promise) result.catch(warn)
     const content = withInherited(result, ['form', 'data'])
-    return isSendable(content.data, 'MemberLinks.answer', list)
-      ? { outcome: 'value', ...content }
-      : threw('The handler did not return { form, data }.')
+    checkSendable(content.data)
+    return { outcome: 'value', ...content }
   } catch (error) {
     warn(error)
     logFailure(list, request.handler, request.from, error)
@@ -76,15 +75,15 @@ function answerTo(
 }
 
 /**
- * Returns whether the data is bytes or one valid JSON value, and warns if it is neither. Text is
- * batched into one JSON array with other requests, so invalid JSON would corrupt the whole batch.
+ * Checks that the data is bytes or one valid JSON value. Text is batched into one JSON array with
+ * other requests, so invalid JSON would corrupt the whole batch.
+ * @throws MemberlistError ERR_CONFIG
  */
-export function isSendable(data: unknown, call: string, list: Memberlist): boolean {
-  if (data instanceof Uint8Array || /array$/i.test(kindOf(data))) return true
-  if (typeof data === 'string' && parseArray(Buffer.from(`[${data}]`), 0, 1)) return true
-  calls.warn(
-    `${call}: Nothing was sent. The content must be { form: 1, data } with bytes as data, and must not be a promise.`,
-    list.internal.mistakes,
+export function checkSendable(data: unknown): void {
+  if (data instanceof Uint8Array || /array$/i.test(kindOf(data))) return
+  if (typeof data === 'string' && parseArray(Buffer.from(`[${data}]`), 0, 1)) return
+  throw new MemberlistError(
+    'ERR_CONFIG',
+    'The content must be { form: 1, data } with bytes as data, and must not be a promise',
   )
-  return false
 }

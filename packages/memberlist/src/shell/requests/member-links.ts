@@ -9,12 +9,19 @@ import { toBytes } from '../../links/content.ts'
 import type { RequestResult } from '../../links/requests/types.ts'
 import { onAbort } from '../../on-abort.ts'
 import { abortedError } from '../../transport/errors.ts'
+import { printWarning } from '../../user-errors.ts'
 import type { AbortOptions } from '../call-options.ts'
 import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
 import { checkTimeout } from '../timeout.ts'
-import { answerWith, isSendable, type LinkAnswer, type LinkContent, logFailure } from './answers.ts'
+import {
+  answerWith,
+  checkSendable,
+  type LinkAnswer,
+  type LinkContent,
+  logFailure,
+} from './answers.ts'
 import { isReserved, type LinkHandler, payloadOf, RAW, type Serve, serveWith } from './handlers.ts'
 import { requestError } from './request-errors.ts'
 import { SharedLinks } from './shared-links.ts'
@@ -56,7 +63,7 @@ export class MemberLinks implements AsyncDisposable {
   private closed: Promise<void> | undefined
 
   static {
-    calls.guard('MemberLinks', MemberLinks.prototype, (links) => links.list.internal.mistakes)
+    calls.guard('MemberLinks', MemberLinks.prototype)
   }
 
   private constructor(list: Memberlist) {
@@ -76,16 +83,12 @@ export class MemberLinks implements AsyncDisposable {
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
     const mistake = notAMember('MemberLinks.open', list)
     if (mistake !== undefined) throw new MemberlistError('ERR_CONFIG', mistake)
-    // Reject a non-numeric port ourselves, because Node's error would print the value, which may be
-    // a misplaced secret. A string of digits is allowed, since Node accepts it.
-    if (Number.isNaN(Number((port as unknown) ?? 0))) throw badSetting('port', port, 'a number')
-    calls.check('MemberLinks.open', arguments, list.internal.mistakes)
+    calls.check('MemberLinks.open', arguments)
     const links = new MemberLinks(list)
     links.boundPort = await links.shared.acquire(links.handlers, port)
-    if (![0, links.port].includes(Number(port ?? 0))) {
-      calls.warn(
+    if (![0, links.port].includes(port ?? 0)) {
+      printWarning(
         `MemberLinks.open: The port ${port} is ignored, because this member's links are already open on port ${links.port}. Pass the port to the first call, before you attach a store.`,
-        list.internal.mistakes,
       )
     }
     return links
@@ -113,7 +116,6 @@ export class MemberLinks implements AsyncDisposable {
    */
   handle(name: string, handler: LinkHandler): () => void {
     checkHandlerName(name)
-    if (typeof handler !== 'function') throw badSetting('handler', handler, 'a function')
     if (!this.isOpen) throw closedError()
     const serve = serveWith(handler, this.shared.unfinished, (from, error) =>
       logFailure(this.list, name, from, error),
@@ -197,7 +199,7 @@ export class MemberLinks implements AsyncDisposable {
    * out, the member is gone, the connection breaks, no handler has that name, the handler throws,
    * or too many requests are pending. The member may have received the request even then. Without
    * `timeoutMs`, the call waits as long as the connection works.
-   * @throws MemberlistError ERR_TOO_LARGE if the name or the data is too long
+   * @throws MemberlistError ERR_TOO_LARGE if the name or the data is too long, or ERR_CONFIG
    */
   ask(
     member: string,
@@ -206,7 +208,7 @@ export class MemberLinks implements AsyncDisposable {
     timeoutMs = LONGEST_TIMEOUT_MS,
   ): Promise<LinkContent | undefined> {
     if (!this.isOpen) return Promise.resolve(undefined)
-    if (!isSendable(data, 'MemberLinks.ask', this.list)) return Promise.resolve(undefined)
+    checkSendable(data)
     // The event that tells the links of a new member may still be waiting behind messages, or behind
     // the listener for `join` that calls us. Otherwise, we save the cost of a snapshot.
     const isUpToDate = this.shared.unfinished.callbacks.isFree && this.shared.mayDeliver(member)
@@ -272,7 +274,7 @@ export class MemberLinks implements AsyncDisposable {
 }
 
 function checkHandlerName(name: string): void {
-  if (typeof name !== 'string' || isReserved(name)) {
+  if (isReserved(name)) {
     throw badSetting('name', name, 'a string that does not begin with "hearsay:"')
   }
   checkName('The name of a handler', name)

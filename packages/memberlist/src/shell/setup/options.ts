@@ -81,8 +81,8 @@ export interface Logger {
 /** The address that a member listens on. */
 export interface BindOptions {
   /**
-   * An IP address of this machine, or `0.0.0.0` or `::` for all of them. Default: `0.0.0.0`, or `::`
-   * if `advertise.host` is an IPv6 address.
+   * An IP address of this machine, or `0.0.0.0` or `::` for all of them. A member without a key must
+   * set it. Default: `0.0.0.0`, or `::` if `advertise.host` is an IPv6 address.
    */
   readonly host?: string | undefined
   /**
@@ -112,7 +112,8 @@ export interface CreateOptions extends Optional<Settings> {
   readonly name?: string | undefined
   /**
    * The IP address and port to listen on. Default: all IPv4 addresses, and the first free port from
-   * 7946 upwards. If `advertise.host` is an IPv6 address, the default host is `::`.
+   * 7946 upwards. If `advertise.host` is an IPv6 address, the default host is `::`. A member without
+   * a key must set `host`, because anybody who can reach its port can join.
    */
   readonly bind?: BindOptions | undefined
   /**
@@ -133,7 +134,7 @@ export interface CreateOptions extends Optional<Settings> {
   /**
    * The key that encrypts all traffic: 16, 24 or 32 bytes, or their base64, as from
    * `openssl rand -base64 32`. With `keyring`, it becomes the primary key. Default: no encryption,
-   * so anybody who can reach the port can join.
+   * which needs `bind.host` or a `transport`.
    */
   readonly secretKey?: Uint8Array | string | undefined
   /**

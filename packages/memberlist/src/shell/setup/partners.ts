@@ -14,7 +14,7 @@ import type { Parts } from './parts.ts'
  *
  * ```ts
  * const choosePartners = preferOwnZone(({ meta }) => Buffer.from(meta).toString())
- * await Memberlist.create({ meta: Buffer.from('eu-west-1a'), delegate: { choosePartners } })
+ * await Memberlist.create({ secretKey, meta: 'eu-west-1a', delegate: { choosePartners } })
  * ```
  *
  * @param zoneOf the zone of a member; undefined or empty if it is not known. It is called once
@@ -24,11 +24,8 @@ import type { Parts } from './parts.ts'
 export function preferOwnZone(
   zoneOf: (member: Member) => string | undefined,
 ): ChoosePartners<Member> {
-  if (typeof zoneOf !== 'function') {
-    throw badSetting('zoneOf', zoneOf, 'a function that returns the zone of a member')
-  }
-  const zones = new WeakMap<Member, string>()
   calls.check('preferOwnZone', arguments)
+  const zones = new WeakMap<Member, string>()
   const remembered = (member: Member): string | undefined => {
     let zone = zones.get(member)
     if (zone === undefined) {

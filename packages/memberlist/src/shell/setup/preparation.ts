@@ -52,26 +52,49 @@ export function prepare(options: CreateOptions): Checked {
   checkMeta(bytesOf('meta', options.meta ?? EMPTY))
   const anyHost = isIPv6Host(checkAdvertise(options.advertise)) ? '::' : '0.0.0.0'
   const bind = checkEndpoint('bind', options.bind === undefined ? {} : options.bind, anyHost)
-  checkMergeWhen(options.delegate?.mergeWhen)
   const security = prepareSecurity(options, settings)
   checkRoom(security, settings)
-  return {
-    settings,
-    name,
-    bind,
-    security,
-    allowsAddress: prepareAllowList(options.cidrsAllowed),
-  }
+  const allowsAddress = prepareAllowList(options.cidrsAllowed)
+  if (!security.keyring?.size && (options.bind?.host ?? options.transport) == null) throw exposed()
+  return { settings, name, bind, security, allowsAddress }
+}
+
+/** The error for a member that would listen on all addresses, by default, and let anybody in. */
+function exposed(): MemberlistError {
+  return new MemberlistError(
+    'ERR_CONFIG',
+    'This member has no secretKey, so anybody who reaches its port could join. Set secretKey, or set ' +
+      'bind.host: to "127.0.0.1" for this machine only, or to "0.0.0.0" for a network that you trust.',
+    { data: { name: 'bind.host', value: undefined, expected: 'an IP address, or a secretKey' } },
+  )
 }
 
 /**
  * Returns the custom transport, if there is one. It is checked before the other options, because a
  * member that fails to start closes its transport.
- * @throws MemberlistError ERR_CONFIG if it is something else, such as a promise or a function
+ * @throws MemberlistError ERR_CONFIG if it is something else, such as a function
  */
 export function givenTransport({ transport }: CreateOptions): Transport | undefined {
   if (transport == null || typeof transport.start === 'function') return transport
   throw badSetting('transport', transport, 'a transport that is already open')
+}
+
+/**
+ * @internal Runs the checks of a call that creates a member. If they fail, it closes the custom
+ * transport, as any failed start does.
+ */
+export async function closingOnFailure<Result>(
+  options: Pick<CreateOptions, 'transport'> | null,
+  check: () => Result,
+): Promise<Result> {
+  try {
+    return check()
+  } catch (error) {
+    // The options are not checked yet, so the transport may be anything.
+    const transport: Partial<Transport> | undefined = options?.transport
+    await transport?.[Symbol.asyncDispose]?.().then(undefined, () => undefined)
+    throw error
+  }
 }
 
 /**
@@ -225,11 +248,17 @@ function checkText(
   maxBytes: number,
   expected: string,
 ): Uint8Array {
-  const bytes = typeof given === 'string' ? bytesFromText(given) : EMPTY
-  if (typeof given === 'string' && bytes.length >= minBytes && bytes.length <= maxBytes) {
-    return bytes
+  const bytes = typeof given === 'string' ? bytesFromText(given) : undefined
+  if (bytes === undefined || bytes.length < minBytes || bytes.length > maxBytes) {
+    throw badSetting(option, given, `${expected} bytes of text`)
   }
-  throw badSetting(option, given, `${expected} bytes of text`)
+  // Such spaces are invisible in a log, but make another member or another cluster.
+  if (given === given.trim()) return bytes
+  throw badSetting(
+    option,
+    given.replace(/[^\S ]/g, ' '),
+    'text without spaces or line breaks around it',
+  )
 }
 
 /** Refuses a wildcard, which no other member could reach. Returns the host in canonical form. */
@@ -237,12 +266,6 @@ function checkAdvertise(advertise: CreateOptions['advertise'] = {}): string {
   const { host } = checkEndpoint('advertise', advertise, '127.0.0.1')
   if (isWildcardHost(host)) throw noAddress('advertise.host', host)
   return host
-}
-
-/** Validates `mergeWhen`, because a misspelt value would silently skip calls of `merge`. */
-function checkMergeWhen(mergeWhen: 'join' | 'always' | undefined): void {
-  if (mergeWhen === undefined || mergeWhen === 'join' || mergeWhen === 'always') return
-  throw badSetting('delegate.mergeWhen', mergeWhen, '"join" or "always"')
 }
 
 /** @param given may be null if the application is written in JavaScript */
