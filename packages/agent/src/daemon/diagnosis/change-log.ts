@@ -101,8 +101,7 @@ export class MemberChangeLog {
     const found: Report['flapping'] = []
     for (const name of new Set(recent.map(({ member }) => member))) {
       const own = recent.filter(({ member }) => member === name)
-      const since = own[0]?.at ?? now
-      const suspicions = own.filter(({ state }) => state === 'suspect').length
+      const suspicions = own.filter(({ state }) => state === 'suspect')
       const isAlone = ({ at }: Change) =>
         recent.every(
           (each) =>
@@ -111,11 +110,13 @@ export class MemberChangeLog {
       const failures = own.filter((each, index) => {
         const isAway = (own[index + 1]?.at ?? now) - each.at > awayMs
         return each.state === 'failed' && isAway && isAlone(each)
-      }).length
+      })
       const isBack = own.at(-1)?.state === 'alive'
-      const isOften = suspicions >= flappingSuspicions || failures >= flappingFailures
-      const times = Math.max(suspicions, failures)
-      if (isBack && isOften) found.push({ name, times, sinceMs: now - since })
+      const isOften = suspicions.length >= flappingSuspicions || failures.length >= flappingFailures
+      if (!isBack || !isOften) continue
+      const times = Math.max(suspicions.length, failures.length)
+      const since = Math.min(...[...suspicions, ...failures].map(({ at }) => at))
+      found.push({ name, times, sinceMs: now - since })
     }
     return found.slice(0, 64)
   }
