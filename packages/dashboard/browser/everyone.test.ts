@@ -175,7 +175,7 @@ describe('the events in the dashboard', () => {
   it('can be filtered by kind and text, and downloaded as NDJSON', async () => {
     const page = await pages.open(`${url}/#/events`)
     await page.locator('.toggle', { hasText: 'join' }).first().click()
-    await page.locator('[data-search]').fill('"cache-1"')
+    await page.locator('[data-search]').fill('cache-1 joined')
     await expect.poll(() => page.locator('tbody tr').count()).toBe(1)
     const downloading = page.waitForEvent('download')
     await page.getByRole('button', { name: 'Download' }).click()

@@ -1,5 +1,4 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { FakeAgent } from '../test/fake-agent.ts'
 import { Agent, Cluster } from './agent.ts'
 import { Pages, row, violations, visit } from './pages.ts'
 
@@ -56,21 +55,6 @@ describe('the Keys view', () => {
     await expect.poll(() => row(page, 'watched').count()).toBe(0)
   })
 
-  it('asks before it overwrites a key that was changed during the edit', async () => {
-    await put(here, 'shared', 'first')
-    const page = await pages.open(`${here.url}/#/keys/shared`)
-    const value = page.getByLabel('Value', { exact: true })
-    await expect.poll(() => value.inputValue()).toBe('first')
-    await value.fill('mine')
-    await put(here, 'shared', 'theirs')
-    await page.getByText('The value has changed since').waitFor()
-    await page.getByRole('button', { name: 'Save' }).click()
-    await expect.poll(() => page.locator('.details').innerText()).toContain('Nothing was saved')
-    expect(await read(here, 'shared')).toBe('theirs')
-    await page.getByRole('button', { name: 'Overwrite' }).click()
-    await expect.poll(() => read(here, 'shared')).toBe('mine')
-  })
-
   it('keeps every line ending when two places of a value are edited', async () => {
     await put(here, 'mixed', 'a\r\nb\nc\rd\r\ne')
     const page = await pages.open(`${here.url}/#/keys/mixed`)
@@ -81,12 +65,6 @@ describe('the Keys view', () => {
     await page.keyboard.type('12')
     await page.getByRole('button', { name: 'Save' }).click()
     await expect.poll(() => read(here, 'mixed')).toBe('12a\r\nb\nc\rd\r\ne\r\nf')
-  })
-
-  it('does not offer to edit a value with a byte order mark, which a text field would hide', async () => {
-    await put(here, 'marked', '\ufeffa')
-    const page = await pages.open(`${here.url}/#/keys/marked`)
-    await expect.poll(() => page.locator('.bytes').innerText()).toContain('ef bb bf 61')
   })
 
   it.each([
@@ -102,13 +80,9 @@ describe('the Keys view', () => {
   })
 
   it.each([
-    [
-      'en',
-      'New key',
-      'taken already exists. Choose another name, or tick “Overwrite the key if it exists”.',
-    ],
-    ['zh', '新建键', 'taken 已存在。请换一个名称，或勾选“若已存在则覆盖”。'],
-  ])('points to the box for overwriting if a new key exists (%s)', async (locale, name, text) => {
+    ['en', 'New key', 'taken already exists. Choose another name, or overwrite its value.'],
+    ['zh', '新建键', 'taken 已存在。请换一个名称，或覆盖它的值。'],
+  ])('offers to overwrite if a new key exists (%s)', async (locale, name, text) => {
     await put(here, 'taken', 'x')
     const page = await pages.open(`${here.url}/#/keys`, { locale })
     await page.getByRole('button', { name }).click()
@@ -175,13 +149,6 @@ describe('the Keys view of an agent without a store', () => {
     const page = await pages.open(`${agent.url}/#/keys`)
     await page.getByText('This agent has no key/value store.', { exact: true }).waitFor()
   })
-
-  it('says that there is no key/value store if the routes are missing', async () => {
-    await using agent = await FakeAgent.start(1)
-    agent.answers['kv'] = undefined
-    const page = await pages.open(`${agent.url}/#/keys`)
-    await page.getByText('This agent has no key/value store.').waitFor()
-  })
 })
 
 describe('after a key is written from the dashboard,', () => {
@@ -213,7 +180,7 @@ describe('the dashboard with a full store', () => {
     await dialog.getByRole('button', { name: 'Save' }).click()
     await expect.poll(() => dialog.innerText()).toContain('ERR_KV_FULL')
     expect(await dialog.innerText()).toContain('--kv-max-bytes')
-    await page.keyboard.press('Escape')
+    await dialog.getByRole('button', { name: 'Cancel' }).click()
     await expect.poll(() => page.getByText('The store is full').count()).toBe(1)
     expect(await violations(page)).toEqual([])
     await visit(page, 'events')

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { AxeResults } from 'axe-core'
 import axe from 'axe-core'
@@ -18,7 +19,7 @@ export class Pages {
   private readonly complaints: string[] = []
 
   /** A page of a browser that knows nothing from before; at the members, if neither a file nor a view is given. */
-  async open(url: string, options: BrowserContextOptions = {}): Promise<Page> {
+  async open(url: string, options: BrowserContextOptions = {}, otherAgent?: string): Promise<Page> {
     const chromium = findChromium()
     if (chromium === undefined) throw new Error(howToGetChromium)
     this.browser ??= await launcher.launch({
@@ -34,7 +35,9 @@ export class Pages {
     page.setDefaultTimeout(20_000)
     page.on('pageerror', (error) => this.complaints.push(String(error.stack)))
     page.on('request', (request) => {
-      const isOurs = request.url().startsWith(origin) || request.url().startsWith('blob:')
+      const isOurs = [origin, otherAgent ?? origin, 'blob:'].some((each) =>
+        request.url().startsWith(each),
+      )
       if (!isOurs) this.complaints.push(`asked ${request.url()}`)
     })
     await page.goto(pathname === '/' && hash === '' ? `${url}/#/members` : url)
@@ -79,6 +82,12 @@ export async function violations(page: Page): Promise<string[]> {
     }))
   })
   return found.map(({ id, nodes }) => `${id}: ${nodes.slice(0, 3).join('\n')}`)
+}
+
+/** Saves a picture of the page for a review, if HEARSAY_VIEWS names a folder. */
+export async function picture(page: Page, name: string): Promise<void> {
+  const folder = process.env['HEARSAY_VIEWS']
+  if (folder !== undefined) await page.screenshot({ path: join(folder, `${name}.png`) })
 }
 
 /** Writes a picture for the documentation, where that is asked for, once the page has this text. */

@@ -1,4 +1,5 @@
 import type { Client } from './client.ts'
+import { ApiProblem, isMissingKey } from './problem.ts'
 import type { KeyPage } from './types.ts'
 
 export interface KeyValue {
@@ -9,9 +10,12 @@ export interface KeyValue {
   readonly expiresAt: string | undefined
 }
 
+/** A key's value, or null if the key does not exist. */
+export type Stored = KeyValue | null
+/** What the user has seen of a key. A write succeeds only if the key is still in this state. */
+export type Seen = Pick<KeyValue, 'version' | 'expiresAt'> | null
+
 export interface WriteOptions {
-  /** Write only if the key has this version. With null, write only if the key does not exist. */
-  readonly ifVersion?: string | null | undefined
   readonly ttl?: string | undefined
   /** When the key expires, as an ISO time. An alternative to `ttl`. */
   readonly expires?: string | undefined
@@ -32,21 +36,15 @@ export class KeyApi {
     return this.client.json<KeyPage>(address('', query), { signal })
   }
 
-  /** Returns a key's version without reading its value, or undefined if the key does not exist. */
-  async version(key: string, signal?: AbortSignal): Promise<string | undefined> {
-    const [first] = (await this.list(key, 1, signal)).entries
-    return first?.key === key ? first.version : undefined
-  }
-
-  async read(key: string, signal?: AbortSignal): Promise<KeyValue> {
-    const response = await this.client.call(address('/', { key }), { signal })
-    const { headers } = response
-    return {
-      bytes: new Uint8Array(await response.arrayBuffer()),
-      version: versionOf(response) ?? '',
-      origin: decodeURIComponent(headers.get('hearsay-origin') ?? ''),
-      modifiedAt: headers.get('hearsay-modified-at') ?? undefined,
-      expiresAt: headers.get('hearsay-expires-at') ?? undefined,
+  /** @param known an earlier result. Its bytes are not transferred again if they are still current */
+  async read(key: string, known?: KeyValue, signal?: AbortSignal): Promise<Stored> {
+    const headers = known === undefined ? {} : { 'if-none-match': `"${known.version}"` }
+    try {
+      return await keyValueOf(await this.client.call(address('/', { key }), { headers, signal }))
+    } catch (error) {
+      if (isMissingKey(error)) return null
+      if (known !== undefined && error instanceof ApiProblem && error.status === 304) return known
+      throw error
     }
   }
 
@@ -54,7 +52,12 @@ export class KeyApi {
    * Writes a key, and asks the agent to trace how the write replicates to the other members.
    * @returns the new version
    */
-  async write(key: string, value: Uint8Array<ArrayBuffer>, options: WriteOptions): Promise<string> {
+  async write(
+    key: string,
+    value: Uint8Array<ArrayBuffer>,
+    over: Seen,
+    options: WriteOptions,
+  ): Promise<string> {
     const { acks, expires, ttl } = options
     const query = {
       key,
@@ -66,14 +69,14 @@ export class KeyApi {
     const { version } = await this.client.json<{ version: string }>(address('/', query), {
       method: 'PUT',
       body: value,
-      headers: conditions(options.ifVersion),
+      headers: over === null ? { 'if-none-match': '*' } : ifMatch(over.version),
       timeoutMs: 30_000,
     })
     return version
   }
 
-  async delete(key: string): Promise<void> {
-    await this.client.call(address('/', { key }), { method: 'DELETE' })
+  async delete(key: string, version: string): Promise<void> {
+    await this.client.call(address('/', { key }), { method: 'DELETE', headers: ifMatch(version) })
   }
 }
 
@@ -85,11 +88,17 @@ function address(path: '' | '/', query: Readonly<Record<string, string>>): strin
   return `v1/kv${path}?${new URLSearchParams(query).toString()}`
 }
 
-function versionOf({ headers }: Response): string | undefined {
-  return headers.get('etag')?.replace(/^(W\/)?"|"$/g, '')
+async function keyValueOf(response: Response): Promise<KeyValue> {
+  const { headers } = response
+  return {
+    bytes: new Uint8Array(await response.arrayBuffer()),
+    version: headers.get('etag')?.replace(/^(W\/)?"|"$/g, '') ?? '',
+    origin: decodeURIComponent(headers.get('hearsay-origin') ?? ''),
+    modifiedAt: headers.get('hearsay-modified-at') ?? undefined,
+    expiresAt: headers.get('hearsay-expires-at') ?? undefined,
+  }
 }
 
-function conditions(ifVersion: string | null | undefined): Record<string, string> {
-  if (ifVersion === undefined) return {}
-  return ifVersion === null ? { 'if-none-match': '*' } : { 'if-match': `"${ifVersion}"` }
+function ifMatch(version: string): Record<string, string> {
+  return { 'if-match': `"${version}"` }
 }

@@ -34,6 +34,10 @@ export function isConflict(error: unknown): boolean {
   return error instanceof ApiProblem && error.status === 412
 }
 
+export function isMissingKey(error: unknown): boolean {
+  return error instanceof ApiProblem && error.code === 'ERR_KV_UNKNOWN_KEY'
+}
+
 /** Reads the error from a failed response, which may come from a proxy instead of the agent. */
 export async function problemOfResponse(response: Response): Promise<ApiProblem> {
   const { status, statusText } = response

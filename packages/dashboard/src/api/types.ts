@@ -17,6 +17,7 @@ export type {
   KvListJson as KeyPage,
 } from '../../../agent/src/contract/kv-schemas.ts'
 export type { SpreadJson as Spread } from '../../../agent/src/contract/live-schemas.ts'
+export type { JoinedJson as Joined } from '../../../agent/src/contract/schemas.ts'
 export type {
   LinksJson as Links,
   OwnersJson as Owners,

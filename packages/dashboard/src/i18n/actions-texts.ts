@@ -19,7 +19,11 @@ export const actionsTexts = {
     'One or more HOST:PORT addresses, separated by spaces or line breaks.',
     '一个或多个 HOST:PORT，用空格或换行分隔。',
   ],
-  joinDone: ['{reached} of {count} addresses answered.', '{count} 个地址中有 {reached} 个应答。'],
+  joinDone: [
+    '{reached} of {count} [address|addresses] answered.',
+    '{count} 个地址中有 {reached} 个应答。',
+  ],
+  joinFailed: ['{address} was not joined: {detail}', '未能加入 {address}。原文：{detail}'],
   actionMetadata: ['Set the metadata', '设置元数据'],
   actionMetadataText: [
     'All members see the metadata next to this agent’s name.',
@@ -30,8 +34,8 @@ export const actionsTexts = {
     '所有成员都会看到 {name} 的这些元数据。',
   ],
   metadataHint: [
-    'Up to 512 bytes, such as role=db zone=a.',
-    '最多 512 字节，例如 role=db zone=a。',
+    'Up to 504 bytes, such as role=db zone=a.',
+    '最多 504 字节，例如 role=db zone=a。',
   ],
   metadataDone: ['The metadata was saved.', '元数据已设置。'],
   actionLeave: ['Leave the cluster', '离开集群'],
@@ -40,7 +44,7 @@ export const actionsTexts = {
     '先通知其他成员，再退出 Agent。',
   ],
   leaveIntro: [
-    '{name} will notify {count} other members and exit, and this page will stop working. You can restart the agent only from its own machine.',
+    '{name} will notify {count} [other member|other members] and exit, and this page will stop working. You can restart the agent only from its own machine.',
     '{name} 会先通知其他 {count} 个成员，然后退出，这个页面也随之失效。只能在它所在的机器上重新启动它。',
   ],
   leaveConfirm: ['To confirm, type its name: {name}', '若要继续，请输入它的名称：{name}'],
@@ -99,6 +103,10 @@ export const actionsTexts = {
   keyRemoveDown: [
     'These members are down: {names}. An agent that has missed the rotation cannot rejoin until you switch it to the new key.',
     '这些成员目前不在线：{names}。错过轮换的 Agent 要改用新密钥后，才能重新加入。',
+  ],
+  keyUseDown: [
+    'These members are down: {names}. Those that lack this key will be locked out until you give it to them.',
+    '这些成员目前不在线：{names}。其中没有此密钥的成员，要添加它之后才能重新加入。',
   ],
   keyCutOffConfirm: ['Cut them off anyway.', '仍要继续，断开这些成员。'],
   keyRemoved: ['Key {id} was removed.', '密钥 {id} 已移除。'],

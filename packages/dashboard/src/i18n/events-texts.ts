@@ -30,7 +30,7 @@ export const eventsTexts = {
   said_forget: ['{name} was removed from the member list.', '{name} 已被移除。'],
   said_message: ['Message from {by}: {detail}', '来自 {by} 的消息：{detail}'],
   said_joined: [
-    'Joined {reached} of {tried} addresses.',
+    'Joined {reached} of {tried} [address|addresses].',
     '{tried} 个地址中有 {reached} 个加入成功。',
   ],
   said_conflict: ['Two processes are called {name}.', '有两个进程都叫 {name}。'],
@@ -41,7 +41,7 @@ export const eventsTexts = {
   said_healthy: ['This agent’s probes are being answered again.', '此 Agent 已能正常收到应答。'],
   said_pause: ['This agent was paused for {time}.', '此 Agent 停顿了 {time}。'],
   said_spread: [
-    '{key} has reached {reached} of {total} other members.',
+    '{key} has reached {reached} of {total} [other member|other members].',
     '其他 {total} 个成员中有 {reached} 个已收到 {key}。',
   ],
   'said_kv-full': [

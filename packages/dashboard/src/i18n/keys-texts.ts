@@ -13,7 +13,7 @@ export const keysTexts = {
   inTime: ['in {span}', '{span} 后'],
   keysLoading: ['Loading keys …', '正在读取键……'],
   keysPrefix: ['Keys that begin with', '键的前缀'],
-  keysShown: ['{count} keys', '{count} 个键'],
+  keysShown: ['{count} [key|keys]', '{count} 个键'],
   keysShownMore: ['the first {count} keys', '前 {count} 个键'],
   keysMore: ['More keys', '更多键'],
   foldersMore: ['Look for more folders', '查找更多目录'],
@@ -36,10 +36,9 @@ export const keysTexts = {
     '在此写入，并传给所有成员。',
   ],
   keyWritten: ['{key} was saved.', '{key} 已写入。'],
-  keyReplace: ['Overwrite the key if it exists', '若已存在则覆盖'],
   keyExists: [
-    '{key} already exists. Choose another name, or tick “{box}”.',
-    '{key} 已存在。请换一个名称，或勾选“{box}”。',
+    '{key} already exists. Choose another name, or overwrite its value.',
+    '{key} 已存在。请换一个名称，或覆盖它的值。',
   ],
   keyConflict: [
     'Nothing was saved, because the key has changed meanwhile. Overwrite it, or discard your edit.',
@@ -49,11 +48,26 @@ export const keysTexts = {
     'The value has changed since you opened it. Saving will not overwrite it unless you confirm.',
     '这个值刚被别处修改过。未经你确认，保存时不会覆盖它。',
   ],
+  keyChangedAgain: [
+    'The key has changed again. Overwrite will first show you its latest value.',
+    '这个键又被修改了。点击“覆盖”后，会先显示它的最新值。',
+  ],
+  keysUnsaved: ['Unsaved edits', '未保存的修改'],
+  valueTheirs: ['The other writer’s value', '对方写入的值'],
+  valueInvisible: ['This text contains invisible characters:', '这段文本含有不可见字符：'],
+  valueTooLong: [
+    'Text, {size}. It is too long to edit here, and begins with:',
+    '文本，{size}。内容过长，无法在此编辑。开头如下：',
+  ],
   keyOverwrite: ['Overwrite', '覆盖'],
   keyDelete: ['Delete the key', '删除此键'],
   keyDeleteIntro: [
     '{key} will be permanently deleted on all members.',
     '{key} 将从所有成员上永久删除。',
+  ],
+  keyDeleteConflict: [
+    'Nothing was deleted, because the key has changed meanwhile. Its new value is shown above.',
+    '这个键已被别处修改，因此没有删除。上面是它的新值。',
   ],
   keyDeleted: ['{key} was deleted.', '{key} 已删除。'],
   valueIsHex: ['The value is hexadecimal', '值为十六进制'],
@@ -79,7 +93,7 @@ export const keysTexts = {
   ],
 
   held: ['Replicated to', '已同步的成员'],
-  heldCount: ['{reached} of {total} others', '其他 {total} 个成员中有 {reached} 个'],
+  heldCount: ['{reached} of {total} [other|others]', '其他 {total} 个成员中有 {reached} 个'],
   heldHint: [
     'Save a value to see which members receive it, and how long that takes.',
     '保存后可以看到各个成员分别过了多久收到这个值。',

@@ -37,6 +37,7 @@ export const shellTexts = {
   cancel: ['Cancel', '取消'],
   save: ['Save', '保存'],
   discard: ['Discard', '放弃修改'],
+  discardTyped: ['Discard what you have typed?', '要放弃已输入的内容吗？'],
   download: ['Download', '下载'],
   working: ['Working …', '处理中……'],
 

@@ -1,15 +1,11 @@
 import type { Bytes } from '../api/types.ts'
-import { visible } from './visible.ts'
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/**
- * Decodes bytes as UTF-8. Returns undefined if they are invalid or contain invisible characters.
- */
+/** Decodes bytes as UTF-8, and keeps a byte order mark. Returns undefined if they are invalid. */
 export function textOf(bytes: Uint8Array): string | undefined {
   try {
-    const text = strict.decode(bytes)
-    return visible(text) === text ? text : undefined
+    return strict.decode(bytes)
   } catch {
     return undefined
   }

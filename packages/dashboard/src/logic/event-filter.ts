@@ -9,16 +9,18 @@ export interface ListedEvent {
   readonly json: string
 }
 
+/** @param textOf returns the text in which the search looks for each of its words */
 export function filterEvents(
   events: readonly ListedEvent[],
   kinds: ReadonlySet<string>,
   search: string,
+  textOf: (event: AgentEvent) => string,
 ): ListedEvent[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean)
-  return events.filter(({ event, json }) => {
+  return events.filter(({ event }) => {
     if (kinds.size > 0 && !kinds.has(event.event)) return false
     if (words.length === 0) return true
-    const text = json.toLowerCase()
+    const text = textOf(event).toLowerCase()
     return words.every((word) => text.includes(word))
   })
 }

@@ -12,3 +12,10 @@ const unseen = /(?![\t\n\r\u200c\u200d])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu
 export function visible(text: string): string {
   return text.replace(unseen, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`)
 }
+
+const unseenRun = new RegExp(`((?:${unseen.source})+)`, 'u')
+
+/** Splits a text so that its runs of invisible characters are at the odd positions. */
+export function splitAtInvisible(text: string): string[] {
+  return text.split(unseenRun)
+}

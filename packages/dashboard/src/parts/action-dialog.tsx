@@ -18,11 +18,6 @@ interface ActionDialogProps {
    * the error. It also stays open if there is no message, because it has something more to ask.
    */
   readonly run: (form: FormData) => Promise<string | undefined>
-  /**
-   * Closes the dialog. The default clears `openDialog`, so only a view that renders the dialog
-   * itself needs to pass this.
-   */
-  readonly onClose?: () => void
   readonly children?: ComponentChildren
 }
 
@@ -31,7 +26,7 @@ interface ActionDialogProps {
  * the user cancels.
  */
 export function ActionDialog(props: ActionDialogProps) {
-  const { title, intro, confirm = title, isDangerous, run, onClose = closeDialog, children } = props
+  const { title, intro, confirm = title, isDangerous, run, children } = props
   const isBusy = useSignal(false)
   const problem = useSignal<unknown>(undefined)
 
@@ -43,7 +38,7 @@ export function ActionDialog(props: ActionDialogProps) {
       const message = await run(new FormData(form))
       if (message === undefined) return
       say(message)
-      onClose()
+      closeDialog()
     } catch (error) {
       problem.value = error
     } finally {
@@ -51,7 +46,7 @@ export function ActionDialog(props: ActionDialogProps) {
     }
   }
   return (
-    <Dialog title={title} onClose={onClose} isBusy={isBusy.value}>
+    <Dialog title={title} onClose={closeDialog} isBusy={isBusy.value}>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -64,13 +59,14 @@ export function ActionDialog(props: ActionDialogProps) {
         {children}
         {problem.value !== undefined && <Problem error={problem.value} />}
         <div class="dialog-buttons">
-          <button type="button" onClick={onClose} disabled={isBusy.value}>
+          <button type="button" onClick={closeDialog} disabled={isBusy.value}>
             {t('cancel')}
           </button>
           <button
             type="submit"
             class={isDangerous ? 'danger' : 'primary'}
             aria-disabled={isBusy.value}
+            onClick={ignoreSecondClick}
           >
             {isBusy.value ? t('working') : confirm}
           </button>
@@ -78,6 +74,14 @@ export function ActionDialog(props: ActionDialogProps) {
       </form>
     </Dialog>
   )
+}
+
+/**
+ * After a conflict, a button overwrites what it has just refused to. The second half of a double
+ * click must not confirm that.
+ */
+export function ignoreSecondClick(event: MouseEvent): void {
+  if (event.detail > 1) event.preventDefault()
 }
 
 export function formText(form: FormData, name: string): string {

@@ -1,7 +1,7 @@
 import { t } from '../i18n/index.ts'
 import { spanText } from '../i18n/span.ts'
 import { formatTime } from '../logic/format.ts'
-import { clockAhead, nowSeconds } from '../state/clock.ts'
+import { agentNow } from '../state/connection.ts'
 
 interface AgeProps {
   readonly since: string | undefined
@@ -12,7 +12,7 @@ interface AgeProps {
 /** How long a state has lasted, or how long ago something happened. The tooltip has the time. */
 export function Age({ since, isPast = false }: AgeProps) {
   if (since === undefined) return null
-  const ms = nowSeconds.value + clockAhead.value - Date.parse(since)
+  const ms = agentNow.value - Date.parse(since)
   return (
     <time dateTime={since} title={`${since} (${formatTime(since)})`}>
       {t(isPast ? 'ago' : 'since', { span: spanText(ms) })}

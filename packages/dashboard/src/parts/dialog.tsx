@@ -1,5 +1,8 @@
+import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useId, useRef } from 'preact/hooks'
+import { t } from '../i18n/index.ts'
+import { useUnloadWarning } from './unload-warning.ts'
 
 interface DialogProps {
   readonly title: string
@@ -12,10 +15,19 @@ interface DialogProps {
   readonly isBusy?: boolean
 }
 
-/** A modal dialog. It is open while it is rendered, and the browser keeps the focus inside. */
+/**
+ * A modal dialog. It is open while it is rendered, and the browser keeps the focus inside. Escape
+ * asks before it discards typed text.
+ */
 export function Dialog({ title, onClose, children, isBusy = false }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const titleId = useId()
+  const hasText = useSignal(false)
+  useUnloadWarning(hasText.value)
+  const cancel = (event: Event): void => {
+    event.preventDefault()
+    if (!isBusy && (!hasText.value || confirm(t('discardTyped')))) onClose()
+  }
   useEffect(() => {
     const element = dialog.current
     const before = document.activeElement
@@ -29,10 +41,15 @@ export function Dialog({ title, onClose, children, isBusy = false }: DialogProps
     <dialog
       ref={dialog}
       aria-labelledby={titleId}
-      onCancel={(event) => {
-        event.preventDefault()
-        if (!isBusy) onClose()
+      onInput={({ target }) => {
+        if (target instanceof Element && !target.matches('[type=checkbox], [type=radio]'))
+          hasText.value = true
       }}
+      // Browsers let a page prevent only the first of several `cancel` events, but every key press.
+      onKeyDown={(event) => {
+        if (event.key === 'Escape' && !event.isComposing) cancel(event)
+      }}
+      onCancel={cancel}
     >
       <h2 id={titleId}>{title}</h2>
       {children}

@@ -55,7 +55,7 @@ export function Problem({ error }: { readonly error: unknown }) {
       <Sign name="warning" />
       <div class="banner-text">
         {error instanceof Mistake ? (
-          <p>{error.message}</p>
+          error.message.split('\n').map((line) => <p key={line}>{line}</p>)
         ) : (
           <FailedCall problem={problemOfError(error)} />
         )}

@@ -25,7 +25,7 @@ export function SearchField({ value, label }: SearchFieldProps) {
           value.value = event.currentTarget.value
         }}
         onKeyDown={(event) => {
-          if (event.key !== 'Escape') return
+          if (event.key !== 'Escape' || event.isComposing) return
           event.stopPropagation()
           if (value.value === '') event.currentTarget.blur()
           value.value = ''

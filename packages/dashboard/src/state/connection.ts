@@ -4,7 +4,7 @@ import { problemOfError } from '../api/problem.ts'
 import type { AgentEvent, Member } from '../api/types.ts'
 import type { ListedEvent } from '../logic/event-filter.ts'
 import { announceEvents } from './announcements.ts'
-import { browserClock, clockAhead } from './clock.ts'
+import { browserClock, clockAhead, nowSeconds } from './clock.ts'
 import { addEvents, listed } from './events.ts'
 import { pollHistory } from './history.ts'
 import { pollMatrix } from './matrix.ts'
@@ -21,6 +21,14 @@ export const heardAt = signal(0)
 export const isLive = computed(() => stream.value.phase === 'open')
 /** Whether any data has arrived from the agent yet. */
 export const hasData = computed(() => heardAt.value > 0)
+
+/**
+ * The time by the agent's clock. It stands still while the agent does not answer, because nobody
+ * knows whether the states on the page still last.
+ */
+export const agentNow = computed(
+  () => (isLive.value ? nowSeconds.value : heardAt.value) + clockAhead.value,
+)
 
 let polling: AbortController | undefined
 let waitingEvents: ListedEvent[] = []
@@ -137,7 +145,7 @@ function flush(): void {
 
 /**
  * Handles a failed poll. If the poll got no usable response, we treat the event stream as lost too.
- * We ignore an HTTP error, such as a 404 from an older agent that lacks the route.
+ * After an HTTP error, such as a 503 from a busy agent, the next poll tries again.
  */
 function lost(error: unknown): void {
   const problem = problemOfError(error)

@@ -1,7 +1,11 @@
 import { computed, signal } from '@preact/signals'
 import type { AgentEvent } from '../api/types.ts'
+import { eventSentence } from '../i18n/event-sentence.ts'
+import { momentText } from '../i18n/moment-text.ts'
 import { filterEvents, type ListedEvent, withoutRepeats } from '../logic/event-filter.ts'
 import { objectOf } from '../logic/json.ts'
+import { visible } from '../logic/visible.ts'
+import { localMember } from './members.ts'
 
 /** The maximum number of events in the list, which is more than the agent keeps. */
 const maxEvents = 2_000
@@ -15,7 +19,8 @@ export const eventSearch = signal('')
  */
 export const heldAt = signal<number | undefined>(undefined)
 
-let last = 0
+/** The last id. Ids start at the time of loading, so that an address names no other event after a reload. */
+let last = Date.now()
 
 /** Parses an event and gives it an id. Returns undefined if the JSON is not a valid event. */
 export function listed(json: string): ListedEvent | undefined {
@@ -44,8 +49,20 @@ export const kindCounts = computed(() => {
 })
 /** The events that match the search and the filter, newest first. */
 export const shownEvents = computed(() =>
-  filterEvents(listedEvents.value, kinds.value, eventSearch.value).reverse(),
+  filterEvents(listedEvents.value, kinds.value, eventSearch.value, rowText).reverse(),
 )
+
+/** The words that the table shows for an event. */
+function rowText(event: AgentEvent): string {
+  return visible(`${momentText(event.time, true)} ${eventSentence(event)} ${sourceOf(event)}`)
+}
+
+/** Returns the member that reported the event, which by default is this agent. */
+export function sourceOf({ event, from }: AgentEvent): string {
+  const hasSource = event === 'suspect' || event === 'fail' || event === 'message'
+  return hasSource && typeof from === 'string' ? from : (localMember.value?.name ?? '')
+}
+
 /** How many events came while the list was paused. */
 export const waiting = computed(() => {
   const until = heldAt.value

@@ -5,15 +5,9 @@ import { client } from './session.ts'
 
 /** The member's gossip keys, with the primary key first. Empty if the member does not encrypt. */
 export const gossipKeys = signal<readonly GossipKey[] | undefined>(undefined)
-export const keysProblem = signal<unknown>(undefined)
 
-export async function readGossipKeys(): Promise<void> {
-  try {
-    gossipKeys.value = (await client.json<KeysAnswer>('v1/keys')).keys
-    keysProblem.value = undefined
-  } catch (error) {
-    keysProblem.value = error
-  }
+export async function pollGossipKeys(signal: AbortSignal): Promise<void> {
+  gossipKeys.value = (await client.json<KeysAnswer>('v1/keys', { signal })).keys
 }
 
 export type KeyChange = 'use' | 'remove'
@@ -21,7 +15,7 @@ export type KeyChange = 'use' | 'remove'
 export interface Affected {
   /** The members that the change would cut off, as far as they report their keys. */
   readonly cutOff: readonly string[]
-  /** The members that are down, and may come back with only the removed key. */
+  /** The members that are down, and may come back without the new key. */
   readonly down: readonly string[]
 }
 
@@ -30,7 +24,7 @@ export async function affectedBy(change: KeyChange, id: string): Promise<Affecte
   const cutOff = members
     .filter(({ ids }) => (change === 'use' ? !ids.includes(id) : ids[0] === id))
     .map(({ name }) => name)
-  return { cutOff, down: change === 'remove' ? down : [] }
+  return { cutOff, down }
 }
 
 /** Adds a gossip key if it is new. With `primary`, the key also becomes the one that encrypts. */

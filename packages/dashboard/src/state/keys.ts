@@ -18,8 +18,10 @@ const folderBatchSize = 50
 export const keyApi = new KeyApi(client)
 
 /** Writes a key, and tracks how the write replicates to the other members. */
-export async function writeKey(...write: Parameters<KeyApi['write']>): Promise<void> {
-  void followWrite(await keyApi.write(...write))
+export async function writeKey(...write: Parameters<KeyApi['write']>): Promise<string> {
+  const version = await keyApi.write(...write)
+  void followWrite(version)
+  return version
 }
 
 export const prefix = signal('')

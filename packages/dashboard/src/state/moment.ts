@@ -1,6 +1,5 @@
 import { computed, signal } from '@preact/signals'
-import { clockAhead, nowSeconds } from './clock.ts'
-import { isLive } from './connection.ts'
+import { agentNow } from './connection.ts'
 import { matrixAt, startedAt } from './matrix.ts'
 
 export const ranges = [2, 10, 60] as const
@@ -23,9 +22,7 @@ export function showMinutes(minutes: number): void {
  * The time at the right edge of the member state chart, by the agent's clock. It stops advancing
  * while the agent does not answer.
  */
-export const end = computed(() =>
-  isLive.value ? Math.max(matrixAt.value, nowSeconds.value + clockAhead.value) : matrixAt.value,
-)
+export const end = computed(() => Math.max(matrixAt.value, agentNow.value))
 export const begin = computed(() => end.value - minutesShown.value * 60_000)
 
 /** The past moment that the user has selected. */

@@ -10,7 +10,7 @@ const pollMs = 2_000
  * the error of the last attempt, if it failed.
  */
 export function usePolling(
-  read: (signal: AbortSignal) => Promise<void>,
+  read: (signal: AbortSignal) => Promise<unknown>,
   pauseMs = () => pollMs,
 ): ReadonlySignal<unknown> {
   const problem = useSignal<unknown>(undefined)

@@ -1,8 +1,11 @@
 import { effect, signal } from '@preact/signals'
-import { type Language, languageOf } from '../i18n/language.ts'
+import { type Language, languageOf, languages } from '../i18n/language.ts'
 
 export const themes = ['system', 'light', 'dark'] as const
 export type Theme = (typeof themes)[number]
+
+const names = ['theme', 'language', 'keys'] as const
+type Name = (typeof names)[number]
 
 /** The user's preferences, which are saved in the browser's local storage. */
 export const theme = signal<Theme>(themes.find((each) => each === read('theme')) ?? 'system')
@@ -14,6 +17,7 @@ export const singleKeys = signal(read('keys') !== 'off')
 
 /** Applies the user's preferences to the page, now and whenever they change. */
 export function applyPreferences(): void {
+  adoptPassed()
   effect(() => {
     document.documentElement.dataset['theme'] = theme.value
     write('theme', theme.value)
@@ -33,7 +37,31 @@ export function chooseLanguage(chosen: Language): void {
   write('language', chosen)
 }
 
-function read(name: string): string | undefined {
+/** Takes over the preferences that another agent's page has passed, and removes them from the address. */
+function adoptPassed(): void {
+  const [, query, route] = /^#([^/]*)(.*)/.exec(location.hash) ?? []
+  const passed = new URLSearchParams(query)
+  if (!names.some((name) => passed.has(name))) return
+  theme.value = themes.find((each) => each === passed.get('theme')) ?? theme.value
+  singleKeys.value = (passed.get('keys') ?? read('keys')) !== 'off'
+  const chosen = languages.find((each) => each === passed.get('language'))
+  if (chosen !== undefined) chooseLanguage(chosen)
+  history.replaceState(history.state, '', `#${route}`)
+}
+
+/**
+ * The address's fragment for another agent's page, as in `#theme=dark/keys`. That page has a local
+ * storage of its own, and its agent refuses a query.
+ */
+export function hashWithPreferences(): string {
+  const chosen = names.flatMap((name) => {
+    const value = read(name)
+    return value === undefined ? [] : [[name, value]]
+  })
+  return `#${new URLSearchParams(chosen).toString()}${location.hash.slice(1)}`
+}
+
+function read(name: Name): string | undefined {
   try {
     return localStorage.getItem(`hearsay.${name}`) ?? undefined
   } catch {
@@ -41,7 +69,7 @@ function read(name: string): string | undefined {
   }
 }
 
-function write(name: string, value: string): void {
+function write(name: Name, value: string): void {
   try {
     localStorage.setItem(`hearsay.${name}`, value)
   } catch {

@@ -5,7 +5,7 @@ export type View = (typeof views)[number]
 
 export interface Route {
   readonly view: View
-  /** The open item in the view: a member's name or a key. */
+  /** The open item in the view: a member's name, a key or an event's id. */
   readonly detail: string | undefined
 }
 
@@ -45,12 +45,19 @@ export function go(to: View, toDetail?: string): void {
   location.hash = routeHash(to, toDetail)
 }
 
+/** Marks the history entry that `look` has added on top of a view's own entry. */
+const detailsEntry = 'details'
+
 /**
- * Opens an item in the current view without adding a browser history entry. The Back button then
- * returns to the previous view, instead of stepping through the opened items.
+ * Opens or closes an item in the current view. All items that are opened in a row share one history
+ * entry, so the Back button closes the details instead of stepping through them.
  */
 export function look(toDetail: string | undefined): void {
-  const { view } = route.value
-  history.replaceState(null, '', routeHash(view, toDetail))
+  const { view, detail } = route.value
+  if (toDetail === detail) return
+  const hash = routeHash(view, toDetail)
+  if (detail === undefined) history.pushState(detailsEntry, '', hash)
+  else if (toDetail === undefined && history.state === detailsEntry) history.back()
+  else history.replaceState(history.state, '', hash)
   route.value = { view, detail: toDetail }
 }

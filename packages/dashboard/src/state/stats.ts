@@ -4,7 +4,7 @@ import { client } from './session.ts'
 /** The agent's counters that the page uses. */
 export interface Stats {
   readonly health: number
-  readonly agent?: { readonly version?: string }
+  readonly agent: { readonly version: string }
   readonly kv?: StoreStats
 }
 

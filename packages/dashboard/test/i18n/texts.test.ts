@@ -54,6 +54,14 @@ describe("the dashboard's texts", () => {
   it('have their placeholders replaced by the given values, while a placeholder without a value stays as it is', () => {
     expect(fill('{a} of {b} {a} {c}', { a: 1, b: '{a}' })).toBe('1 of {a} 1 {c}')
   })
+
+  it.each([
+    [0, '0 keys'],
+    [1, '1 key'],
+    [2, '2 keys'],
+  ])('have the form of the noun that fits %i', (count, expected) => {
+    expect(fill('{count} [key|keys]', { count })).toBe(expected)
+  })
 })
 
 describe('languageOf', () => {

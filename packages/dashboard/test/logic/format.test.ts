@@ -57,11 +57,11 @@ describe('number formatting', () => {
 })
 
 describe('byte formatting', () => {
-  it('decodes bytes as text only if they are valid UTF-8 without invisible characters', () => {
+  it('decodes bytes as text only if they are valid UTF-8', () => {
     const bytes = (text: string) => new TextEncoder().encode(text)
     expect(textOf(bytes('größe\n\t1'))).toBe('größe\n\t1')
-    expect(textOf(bytes('a\u0000b'))).toBeUndefined()
-    expect(textOf(bytes('a\u202eb'))).toBeUndefined()
+    expect(textOf(bytes('a\u0000b'))).toBe('a\u0000b')
+    expect(textOf(bytes('\ufeffa'))).toBe('\ufeffa')
     expect(textOf(Uint8Array.of(0xff))).toBeUndefined()
   })
 

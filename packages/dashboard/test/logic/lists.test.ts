@@ -91,9 +91,10 @@ describe('the event list', () => {
   ]
 
   it('filters by kind and by all search words', () => {
-    expect(filterEvents(events, new Set(['fail']), '')).toHaveLength(1)
-    expect(filterEvents(events, new Set(), 'DB-1 api')).toHaveLength(1)
-    expect(filterEvents(events, new Set(['message']), 'db')).toEqual([])
+    const textOf = (event) => `${event.member?.name} by ${event.from}`
+    expect(filterEvents(events, new Set(['fail']), '', textOf)).toHaveLength(1)
+    expect(filterEvents(events, new Set(), 'DB-1 api', textOf)).toHaveLength(1)
+    expect(filterEvents(events, new Set(['message']), 'db', textOf)).toEqual([])
   })
 
   it("formats each event's details as one line", () => {

@@ -58,6 +58,7 @@ const texts = {
     intro: 'keyUseIntro',
     sure: 'keyUseConfirm',
     cutsOff: 'keyUseCutsOff',
+    someDown: 'keyUseDown',
     done: 'keyUsed',
   },
   remove: {
@@ -65,6 +66,7 @@ const texts = {
     intro: 'keyRemoveIntro',
     sure: 'keyRemoveConfirm',
     cutsOff: 'keyRemoveCutsOff',
+    someDown: 'keyRemoveDown',
     done: 'keyRemoved',
   },
 } as const
@@ -82,7 +84,7 @@ export function KeyChangeDialog({
   readonly change: KeyChange
   readonly id: string
 }) {
-  const { cutsOff, done, intro, sure, title } = texts[change]
+  const { cutsOff, done, intro, someDown, sure, title } = texts[change]
   const affected = useSignal<Affected>({ cutOff: [], down: [] })
   const check = async () => (affected.value = await affectedBy(change, id))
   // `run` checks again, and shows the error if that fails too.
@@ -94,7 +96,11 @@ export function KeyChangeDialog({
       intro={t(intro, { id })}
       isDangerous={change === 'remove' || names.length > 0}
       run={async () => {
-        if ((await check()).cutOff.some((name) => !names.includes(name))) return undefined
+        const now = await check()
+        const isNew =
+          now.cutOff.some((name) => !names.includes(name)) ||
+          now.down.some((name) => !down.includes(name))
+        if (isNew) return undefined
         await (change === 'use' ? putGossipKey(id, true) : removeGossipKey(id))
         return t(done, { id })
       }}
@@ -106,11 +112,11 @@ export function KeyChangeDialog({
       )}
       {down.length > 0 && (
         <Banner kind="warning" sign="warning">
-          <p role="status">{t('keyRemoveDown', { names: namesText(down, maxNames) })}</p>
+          <p role="status">{t(someDown, { names: namesText(down, maxNames) })}</p>
         </Banner>
       )}
       {/* The key clears the tick whenever the names change. */}
-      <label class="check" key={names.join()}>
+      <label class="check" key={[names, down].join(';')}>
         <input type="checkbox" name="sure" required />
         {t(names.length > 0 ? 'keyCutOffConfirm' : sure)}
       </label>

@@ -1,22 +1,19 @@
-import { useSignalEffect } from '@preact/signals'
 import { t } from '../../i18n/index.ts'
 import { Problem } from '../../parts/notice.tsx'
-import { isLive } from '../../state/connection.ts'
-import { gossipKeys, keysProblem, readGossipKeys } from '../../state/gossip-keys.ts'
+import { gossipKeys, pollGossipKeys } from '../../state/gossip-keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
+import { usePolling } from '../../state/polling.ts'
 import { KeyAddDialog, KeyChangeDialog } from './gossip-key-dialogs.tsx'
 
 /** Lists the gossip keys, and explains how to rotate them without disconnecting a member. */
 export function GossipKeys() {
-  useSignalEffect(() => {
-    if (isLive.value) void readGossipKeys()
-  })
+  const problem = usePolling(pollGossipKeys)
   const keys = gossipKeys.value
   return (
     <section class="action action-wide">
       <h2>{t('gossipKeys')}</h2>
       <p>{t('gossipKeysText')}</p>
-      {keysProblem.value !== undefined && <Problem error={keysProblem.value} />}
+      {problem.value !== undefined && <Problem error={problem.value} />}
       {keys?.length === 0 && <p class="hint">{t('gossipKeysNone')}</p>}
       {keys !== undefined && keys.length > 0 && (
         <>

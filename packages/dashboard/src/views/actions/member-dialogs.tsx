@@ -1,5 +1,6 @@
 import { jsonBody } from '../../api/client.ts'
 import { Mistake } from '../../api/problem.ts'
+import type { Joined } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { bytesOfHex, shownBytes } from '../../logic/bytes.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
@@ -21,12 +22,16 @@ export function JoinDialog() {
       .split(/[\s,]+/)
       .filter(Boolean)
     const body = jsonBody({ addresses })
-    const answer = await client.json<{ reached: number; errors: { address: string }[] }>(
-      'v1/join',
-      { ...body, method: 'POST', timeoutMs },
-    )
+    const { errors, reached } = await client.json<Joined>('v1/join', {
+      ...body,
+      method: 'POST',
+      timeoutMs,
+    })
     await readAll()
-    return t('joinDone', { reached: answer.reached, count: addresses.length })
+    const summary = t('joinDone', { reached, count: reached + errors.length })
+    if (errors.length === 0) return summary
+    const failures = errors.map(({ address, detail }) => t('joinFailed', { address, detail }))
+    throw new Mistake([summary, ...failures].join('\n'))
   }
   return (
     <ActionDialog

@@ -4,7 +4,7 @@ import { momentText } from '../../i18n/moment-text.ts'
 import { formatAddress } from '../../logic/format.ts'
 import { metadataLine } from '../../logic/metadata.ts'
 import { Fact } from '../../parts/fact.tsx'
-import { localMember } from '../../state/members.ts'
+import { sourceOf } from '../../state/events.ts'
 import { routeHash } from '../../state/route.ts'
 
 /** Lists the details of an event, with a link to the member that it is about. */
@@ -30,10 +30,4 @@ export function EventFacts({ event }: { readonly event: AgentEvent }) {
       ))}
     </dl>
   )
-}
-
-/** Returns the member that reported the event, which by default is this agent. */
-export function sourceOf({ event, from }: AgentEvent): string {
-  const hasSource = event === 'suspect' || event === 'fail' || event === 'message'
-  return hasSource && typeof from === 'string' ? from : (localMember.value?.name ?? '')
 }

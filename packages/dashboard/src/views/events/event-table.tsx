@@ -1,15 +1,14 @@
-import type { Signal } from '@preact/signals'
 import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import type { ListedEvent } from '../../logic/event-filter.ts'
 import { MemberName } from '../../parts/member-name.tsx'
 import type { TableColumn } from '../../parts/table-head.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
-import { shownEvents } from '../../state/events.ts'
+import { shownEvents, sourceOf } from '../../state/events.ts'
+import { detail, look } from '../../state/route.ts'
 import { eventDescription } from './event-description.ts'
-import { sourceOf } from './event-facts.tsx'
 
-export function EventTable({ opened }: { readonly opened: Signal<ListedEvent | undefined> }) {
+export function EventTable() {
   const columns: TableColumn<ListedEvent>[] = [
     {
       id: 'time',
@@ -34,10 +33,8 @@ export function EventTable({ opened }: { readonly opened: Signal<ListedEvent | u
       rows={shownEvents.value}
       keyOf={({ id }) => String(id)}
       columns={columns}
-      selected={opened.value === undefined ? undefined : String(opened.value.id)}
-      onOpen={(row) => {
-        opened.value = row
-      }}
+      selected={detail.value}
+      onOpen={({ id }) => look(String(id))}
     />
   )
 }

@@ -1,4 +1,4 @@
-import { useSignal } from '@preact/signals'
+import { useMemo } from 'preact/hooks'
 import { eventText, t } from '../../i18n/index.ts'
 import { type ListedEvent, ndjson } from '../../logic/event-filter.ts'
 import { DetailsPane } from '../../parts/details-pane.tsx'
@@ -18,16 +18,17 @@ import {
   shownEvents,
   waiting,
 } from '../../state/events.ts'
+import { detail, look } from '../../state/route.ts'
 import { eventDescription } from './event-description.ts'
 import { EventFacts } from './event-facts.tsx'
 import { EventTable } from './event-table.tsx'
 
 /** The Events view: a list of the cluster's events, newest first. */
 export function EventsView() {
-  const opened = useSignal<ListedEvent | undefined>(undefined)
+  const opened = useOpenedEvent()
   const isHeld = heldAt.value !== undefined
   return (
-    <div class={opened.value === undefined ? 'panes' : 'panes panes-two'}>
+    <div class={opened === undefined ? 'panes' : 'panes panes-two'}>
       <section class="pane" aria-labelledby="view-title">
         <div class="toolbar">
           <h1 id="view-title">{t('viewEvents')}</h1>
@@ -53,23 +54,24 @@ export function EventsView() {
           />
         </div>
         {shownEvents.value.length > 0 ? (
-          <EventTable opened={opened} />
+          <EventTable />
         ) : (
           <Empty title={t(events.value.length === 0 ? 'eventsNone' : 'eventsNoneFound')} />
         )}
       </section>
-      {opened.value !== undefined && (
-        <DetailsPane
-          title={eventDescription(opened.value.event)}
-          onClose={() => {
-            opened.value = undefined
-          }}
-        >
-          <EventFacts event={opened.value.event} />
+      {opened !== undefined && (
+        <DetailsPane title={eventDescription(opened.event)} onClose={() => look(undefined)}>
+          <EventFacts event={opened.event} />
         </DetailsPane>
       )}
     </div>
   )
+}
+
+/** Finds the event that the address names. It stays open when newer events push it out of the list. */
+function useOpenedEvent(): ListedEvent | undefined {
+  const opened = detail.value
+  return useMemo(() => events.peek().find(({ id }) => String(id) === opened), [opened])
 }
 
 /** Saves the events that are shown, oldest first. */

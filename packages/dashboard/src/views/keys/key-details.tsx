@@ -1,85 +1,68 @@
 import { useSignal } from '@preact/signals'
-import type { KeyValue } from '../../api/kv.ts'
-import { ApiProblem } from '../../api/problem.ts'
+import { useRef } from 'preact/hooks'
+import type { KeyValue, Stored } from '../../api/kv.ts'
 import { t } from '../../i18n/index.ts'
 import { formatBytes } from '../../logic/format.ts'
-import { ActionDialog } from '../../parts/action-dialog.tsx'
 import { Age } from '../../parts/age.tsx'
 import { DetailsPane } from '../../parts/details-pane.tsx'
 import { Fact } from '../../parts/fact.tsx'
 import { Loading, Problem } from '../../parts/notice.tsx'
 import { keyApi } from '../../state/keys.ts'
+import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
 import { look } from '../../state/route.ts'
 import { spreads } from '../../state/spread.ts'
+import { DeleteDialog } from './delete-dialog.tsx'
 import { Expiry } from './expiry.tsx'
 import { HeldBy } from './held-by.tsx'
 import { ValueEditor } from './value-editor.tsx'
 
 /** The details pane of a key, with its value, its writer, and buttons to edit or delete it. */
 export function KeyDetails({ name }: { readonly name: string }) {
-  const value = useSignal<KeyValue | undefined>(undefined)
-  const saves = useSignal(0)
-  const isDeleting = useSignal(false)
-  const read = async (signal: AbortSignal): Promise<void> => {
-    // Reading this signal makes polling restart after each attempt to save.
-    void saves.value
-    const shown = value.peek()?.version
-    if (shown !== undefined && shown === (await keyApi.version(name, signal))) return
-    value.value = await keyApi.read(name, signal)
-  }
-  const problem = usePolling(read, () => 1_000)
-  const isGone = problem.value instanceof ApiProblem && problem.value.status === 404
+  const { stored, last, problem, reread } = useStoredValue(name)
   return (
     <DetailsPane title={name} onClose={() => look(undefined)}>
-      {isGone && <p class="hint">{t('keyGone')}</p>}
-      {problem.value !== undefined && !isGone && <Problem error={problem.value} />}
-      {value.value === undefined && problem.value === undefined && (
-        <Loading what={t('keyLoading')} />
-      )}
-      {value.value !== undefined && (
+      {stored === null && <p class="hint">{t('keyGone')}</p>}
+      {problem !== undefined && <Problem error={problem} />}
+      <ValueEditor name={name} stored={stored} last={last} reread={reread} />
+      {stored === undefined && problem === undefined && <Loading what={t('keyLoading')} />}
+      {stored && (
         <>
-          <ValueEditor
-            name={name}
-            value={value.value}
-            isGone={isGone}
-            onSave={() => saves.value++}
-          />
           <section>
             <h3>{t('held')}</h3>
-            <HeldBy spread={spreads.value.get(value.value.version)} />
+            <HeldBy spread={spreads.value.get(stored.version)} />
           </section>
-          {!isGone && <Facts value={value.value} />}
-          {!isGone && (
-            <button
-              type="button"
-              class="danger"
-              onClick={() => {
-                isDeleting.value = true
-              }}
-            >
-              {t('keyDelete')}
-            </button>
-          )}
+          <Facts value={stored} />
+          <button
+            type="button"
+            class="danger"
+            onClick={() => {
+              openDialog.value = <DeleteDialog name={name} value={stored} />
+            }}
+          >
+            {t('keyDelete')}
+          </button>
         </>
-      )}
-      {isDeleting.value && (
-        <ActionDialog
-          title={t('keyDelete')}
-          intro={t('keyDeleteIntro', { key: name })}
-          isDangerous
-          run={async () => {
-            await keyApi.delete(name)
-            look(undefined)
-            return t('keyDeleted', { key: name })
-          }}
-          onClose={() => {
-            isDeleting.value = false
-          }}
-        />
       )}
     </DetailsPane>
   )
+}
+
+/** Polls a key's value. `last` stays set when the key is deleted. */
+function useStoredValue(name: string) {
+  const shown = useSignal<{ stored?: Stored; last?: KeyValue | undefined; read: number }>({
+    read: 0,
+  })
+  const reads = useRef(0)
+  const reread = async (signal?: AbortSignal): Promise<Stored> => {
+    const read = ++reads.current
+    const stored = await keyApi.read(name, shown.peek().last, signal)
+    // A slow poll must not replace the value that was read after a save.
+    if (read > shown.value.read) shown.value = { stored, last: stored ?? shown.value.last, read }
+    return stored
+  }
+  const problem = usePolling(reread, () => 1_000)
+  return { ...shown.value, problem: problem.value, reread }
 }
 
 function Facts({ value }: { readonly value: KeyValue }) {

@@ -1,24 +1,32 @@
+import { useSignal } from '@preact/signals'
+import type { KeyValue } from '../../api/kv.ts'
 import { isConflict, Mistake } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
 import { bytesOfHex } from '../../logic/bytes.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
-import { prefix, writeKey } from '../../state/keys.ts'
+import { keyApi, prefix, writeKey } from '../../state/keys.ts'
 import { look } from '../../state/route.ts'
+import { Value } from './value.tsx'
 
-/**
- * The dialog for a new key. It overwrites an existing key only if the user ticks the box for
- * that.
- */
-export function KeyDialog({ onClose }: { readonly onClose: () => void }) {
+/** The dialog for a new key. If the key exists, it shows the value, and offers to overwrite it. */
+export function KeyDialog() {
+  const existing = useSignal<{ readonly key: string; readonly value: KeyValue } | undefined>(
+    undefined,
+  )
   const write = async (form: FormData): Promise<string> => {
     const key = formText(form, 'key')
     const acks = Number(formText(form, 'acks') || '0')
-    const ifVersion = form.get('replace') === null ? null : undefined
     const ttl = formText(form, 'ttl').trim()
-    await writeKey(key, bytesOf(form), { ifVersion, ttl, acks }).catch((error: unknown) => {
-      throw isConflict(error) ? new Mistake(t('keyExists', { key, box: t('keyReplace') })) : error
-    })
+    const over = existing.value?.key === key ? existing.value.value : null
+    try {
+      await writeKey(key, bytesOf(form), over, { ttl, acks })
+    } catch (error) {
+      if (!isConflict(error)) throw error
+      const value = await keyApi.read(key)
+      existing.value = value === null ? undefined : { key, value }
+      throw new Mistake(over === null ? t('keyExists', { key }) : t('keyConflict'))
+    }
     look(key)
     return t('keyWritten', { key })
   }
@@ -26,12 +34,22 @@ export function KeyDialog({ onClose }: { readonly onClose: () => void }) {
     <ActionDialog
       title={t('keyNew')}
       intro={t('keyNewIntro')}
-      confirm={t('save')}
+      confirm={t(existing.value === undefined ? 'save' : 'keyOverwrite')}
+      isDangerous={existing.value !== undefined}
       run={write}
-      onClose={onClose}
     >
       <Field label={t('key')}>
-        {(ids) => <input {...ids} name="key" required defaultValue={prefix.value} />}
+        {(ids) => (
+          <input
+            {...ids}
+            name="key"
+            required
+            defaultValue={prefix.value}
+            onInput={() => {
+              existing.value = undefined
+            }}
+          />
+        )}
       </Field>
       <Field label={t('value')}>
         {(ids) => <textarea {...ids} name="value" rows={4} spellcheck={false} />}
@@ -48,10 +66,9 @@ export function KeyDialog({ onClose }: { readonly onClose: () => void }) {
           {(ids) => <input {...ids} name="acks" type="number" min={0} max={1024} placeholder="0" />}
         </Field>
       </div>
-      <label class="check">
-        <input type="checkbox" name="replace" />
-        {t('keyReplace')}
-      </label>
+      {existing.value !== undefined && (
+        <Value title={t('valueTheirs')} name={existing.value.key} value={existing.value.value} />
+      )}
     </ActionDialog>
   )
 }

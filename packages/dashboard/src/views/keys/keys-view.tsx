@@ -1,8 +1,8 @@
-import { useSignal } from '@preact/signals'
 import { ApiProblem } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
 import { Empty, Loading, Problem } from '../../parts/notice.tsx'
 import { SearchField } from '../../parts/search-field.tsx'
+import { drafts, hasDrafts } from '../../state/drafts.ts'
 import {
   canListMore,
   entries,
@@ -15,8 +15,9 @@ import {
   pollKeys,
   prefix,
 } from '../../state/keys.ts'
+import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
-import { detail } from '../../state/route.ts'
+import { detail, look } from '../../state/route.ts'
 import { KeyDetails } from './key-details.tsx'
 import { KeyDialog } from './key-dialog.tsx'
 import { KeyTable } from './key-table.tsx'
@@ -25,7 +26,6 @@ import { KeyTable } from './key-table.tsx'
 const foldersPauseMs = 30_000
 
 export function KeysView() {
-  const isNewOpen = useSignal(false)
   const listProblem = usePolling(pollKeys, keysPauseMs)
   if (isWithoutStore(listProblem.value)) return <Empty title={t('keysNone')} />
   return (
@@ -43,7 +43,7 @@ export function KeysView() {
             type="button"
             class="primary"
             onClick={() => {
-              isNewOpen.value = true
+              openDialog.value = <KeyDialog />
             }}
           >
             {t('keyNew')}
@@ -59,15 +59,9 @@ export function KeysView() {
           </div>
         )}
         <Folders />
+        <Drafts />
       </section>
       {detail.value !== undefined && <KeyDetails key={detail.value} name={detail.value} />}
-      {isNewOpen.value && (
-        <KeyDialog
-          onClose={() => {
-            isNewOpen.value = false
-          }}
-        />
-      )}
     </div>
   )
 }
@@ -107,6 +101,25 @@ function Folders() {
   )
 }
 
+/** Lists the keys with unsaved edits. The table may lack them, since a key can be deleted or filtered out. */
+function Drafts() {
+  if (!hasDrafts.value) return null
+  return (
+    <div class="folders drafts">
+      <h2>{t('keysUnsaved')}</h2>
+      <ul class="names">
+        {[...drafts.value.keys()].map((key) => (
+          <li key={key}>
+            <button type="button" class="link" onClick={() => look(key)}>
+              {key}
+            </button>
+          </li>
+        ))}
+      </ul>
+    </div>
+  )
+}
+
 function List() {
   if (entries.value === undefined) return <Loading what={t('keysLoading')} />
   if (entries.value.length > 0) return <KeyTable />
@@ -118,8 +131,6 @@ function List() {
   )
 }
 
-/** Whether an error means that the agent has no store, or that the key/value routes are missing. */
 function isWithoutStore(problem: unknown): boolean {
-  if (!(problem instanceof ApiProblem)) return false
-  return problem.code === 'ERR_NO_STORE' || problem.status === 404 || problem.status === 405
+  return problem instanceof ApiProblem && problem.code === 'ERR_NO_STORE'
 }

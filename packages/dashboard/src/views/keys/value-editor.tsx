@@ -1,75 +1,37 @@
-import { useSignal } from '@preact/signals'
-import type { KeyValue } from '../../api/kv.ts'
-import { isConflict, Mistake } from '../../api/problem.ts'
+import type { KeyValue, Stored } from '../../api/kv.ts'
+import { Mistake } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
-import { hexDump, textOf } from '../../logic/bytes.ts'
-import { applyEdit, beginEdit, type EditedText, savedText } from '../../logic/edited-text.ts'
-import { formatBytes } from '../../logic/format.ts'
+import { textOf } from '../../logic/bytes.ts'
+import { applyEdit, beginEdit, type EditedText } from '../../logic/edited-text.ts'
+import { visible } from '../../logic/visible.ts'
+import { ignoreSecondClick } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
 import { Problem } from '../../parts/notice.tsx'
-import { save } from '../../parts/save.ts'
-import { say } from '../../state/announcements.ts'
-import { writeKey } from '../../state/keys.ts'
-
-/**
- * A value longer than this is shown as a hex dump, since it is too long to edit in a text field.
- */
-const maxEditedBytes = 65_536
-const dumpedBytes = 1_024
+import { type Draft, drafts, saveDraft, setDraft } from '../../state/drafts.ts'
+import { MarkedText, maxEditedBytes, Value } from './value.tsx'
 
 interface ValueEditorProps {
   readonly name: string
-  readonly value: KeyValue
-  /** Whether the key has been deleted since it was opened. Saving then creates it again. */
-  readonly isGone: boolean
-  /** Called after each attempt to save, whether or not it succeeded. */
-  readonly onSave: () => void
+  /** The key's value, or undefined before the first read. */
+  readonly stored: Stored | undefined
+  /** The last value that was read. If the key was deleted since, saving creates it again. */
+  readonly last: KeyValue | undefined
+  readonly reread: () => Promise<Stored>
 }
 
-export function ValueEditor({ name, value, isGone, onSave }: ValueEditorProps) {
-  const text = value.bytes.length <= maxEditedBytes ? textOf(value.bytes) : undefined
-  if (text === undefined) return <Dump name={name} value={value} />
-  return <TextEditor name={name} value={value} text={text} isGone={isGone} onSave={onSave} />
-}
-
-function TextEditor(props: ValueEditorProps & { readonly text: string }) {
-  const { name, value, text, isGone, onSave } = props
-  /** The edited text, and the version that it started from. */
-  const draft = useSignal<{ readonly text: EditedText; readonly over: string } | undefined>(
-    undefined,
-  )
-  const problem = useSignal<unknown>(undefined)
-  const isBusy = useSignal(false)
-  const write = async (isForced: boolean): Promise<void> => {
-    if (draft.value === undefined || isBusy.value) return
-    const ifVersion = isForced ? undefined : isGone ? null : draft.value.over
-    const expires = isGone ? undefined : value.expiresAt
-    isBusy.value = true
-    problem.value = undefined
-    try {
-      await writeKey(name, new TextEncoder().encode(savedText(draft.value.text)), {
-        ifVersion,
-        expires,
-      })
-      draft.value = undefined
-      say(t('keyWritten', { key: name }))
-    } catch (error) {
-      problem.value = error
-    } finally {
-      isBusy.value = false
-      onSave()
-    }
-  }
-  const edited = draft.value?.text ?? beginEdit(text)
-  const hasConflict = isConflict(problem.value)
-  const isOutdated = draft.value !== undefined && draft.value.over !== value.version
-  const hint = isGone ? 'keyCreatedAgain' : isOutdated ? 'keyChangedMeanwhile' : undefined
+/** Shows a key's draft if it has one, and otherwise its value. */
+export function ValueEditor({ name, stored, last, reread }: ValueEditorProps) {
+  const draft = drafts.value.get(name)
+  const text = draft?.text ?? editable(last)
+  if (text === undefined) return last && <Value title={t('value')} name={name} value={last} />
+  const hint = hintOf(draft, stored)
+  const hasConflict = draft?.theirs !== undefined
   return (
     <form
       class="stack"
       onSubmit={(event) => {
         event.preventDefault()
-        void write(false)
+        void saveDraft(name, reread)
       }}
     >
       <Field label={t('value')} hint={hint && t(hint)}>
@@ -78,42 +40,40 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
             {...ids}
             rows={8}
             spellcheck={false}
-            value={edited.shown}
+            value={text.shown}
             onInput={({ currentTarget: area }) => {
-              const over = draft.value?.over ?? value.version
-              draft.value = {
-                text: applyEdit(draft.value?.text ?? edited, area.value, area.selectionEnd),
-                over,
-              }
+              const before = drafts.value.get(name) ?? { text, over: stored ?? null }
+              const edited = applyEdit(before.text, area.value, area.selectionEnd)
+              setDraft(name, { ...before, text: edited })
             }}
           />
         )}
       </Field>
-      {problem.value !== undefined && (
-        <Problem error={hasConflict ? new Mistake(t('keyConflict')) : problem.value} />
+      {visible(text.shown) !== text.shown && (
+        <section class="stored">
+          <p class="hint">{t('valueInvisible')}</p>
+          <MarkedText text={text.shown} />
+        </section>
+      )}
+      {draft?.problem !== undefined && <Problem error={draft.problem} />}
+      {draft?.theirs !== undefined && (
+        <>
+          <Problem key={draft.theirs?.version} error={new Mistake(t('keyConflict'))} />
+          <Value title={t('valueTheirs')} name={name} value={draft.theirs} />
+        </>
       )}
       <div class="row-buttons">
         <button
           type="submit"
-          class="primary"
-          disabled={draft.value === undefined}
-          aria-disabled={isBusy.value}
+          class={hasConflict ? 'danger' : 'primary'}
+          disabled={draft === undefined}
+          aria-disabled={draft?.isSaving}
+          onClick={ignoreSecondClick}
         >
-          {t('save')}
+          {t(hasConflict ? 'keyOverwrite' : 'save')}
         </button>
-        {hasConflict && (
-          <button type="button" class="danger" onClick={() => void write(true)}>
-            {t('keyOverwrite')}
-          </button>
-        )}
-        {draft.value !== undefined && (
-          <button
-            type="button"
-            onClick={() => {
-              draft.value = undefined
-              problem.value = undefined
-            }}
-          >
+        {draft !== undefined && (
+          <button type="button" disabled={draft.isSaving} onClick={() => setDraft(name, undefined)}>
             {t('discard')}
           </button>
         )}
@@ -122,25 +82,17 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
   )
 }
 
-function Dump({ name, value }: { readonly name: string; readonly value: KeyValue }) {
-  const { bytes } = value
-  const isCut = bytes.length > dumpedBytes
-  return (
-    <section>
-      <h3>{t('value')}</h3>
-      <p class="hint">
-        {t('binaryOf', { size: formatBytes(bytes.length) })}{' '}
-        {isCut && t('binaryCut', { size: formatBytes(dumpedBytes) })}
-      </p>
-      <pre class="bytes" tabindex={0}>
-        {hexDump(bytes, dumpedBytes)}
-      </pre>
-      <button
-        type="button"
-        onClick={() => save(name.replace(/[^\w.-]+/g, '_'), new Blob([Uint8Array.from(bytes)]))}
-      >
-        {t('download')}
-      </button>
-    </section>
-  )
+function editable(value: KeyValue | undefined): EditedText | undefined {
+  if (value === undefined || value.bytes.length > maxEditedBytes) return undefined
+  const text = textOf(value.bytes)
+  return text === undefined ? undefined : beginEdit(text)
+}
+
+function hintOf(draft: Draft | undefined, stored: Stored | undefined) {
+  if (stored === null) return 'keyCreatedAgain'
+  if (draft === undefined || draft.isSaving === true || stored === undefined) return undefined
+  if (draft.theirs !== undefined) {
+    return draft.theirs?.version === stored.version ? undefined : 'keyChangedAgain'
+  }
+  return draft.over?.version === stored.version ? undefined : 'keyChangedMeanwhile'
 }

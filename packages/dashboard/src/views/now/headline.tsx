@@ -6,7 +6,7 @@ import { spanText } from '../../i18n/span.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
 import { Countdown } from '../../parts/countdown.tsx'
 import { withCode } from '../../parts/with-code.tsx'
-import { clockAhead, nowSeconds } from '../../state/clock.ts'
+import { agentNow } from '../../state/connection.ts'
 import { matrix, notices, startedAt } from '../../state/matrix.ts'
 import { allMembers, doubted, localMember } from '../../state/members.ts'
 import { goBackTo, isKept } from '../../state/moment.ts'
@@ -88,7 +88,7 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
 /** Shows when a problem began, as a link to that moment if the agents still have data for it. */
 function Since({ since }: { readonly since: string }) {
   const at = Date.parse(since)
-  const span = spanText(nowSeconds.value + clockAhead.value - at)
+  const span = spanText(agentNow.value - at)
   const text = t('verdictSince', { time: momentText(since), span })
   if (!isKept(at)) return text
   return (
@@ -136,7 +136,7 @@ function AllWell() {
 
 function CalmSince() {
   const last = lastDoubt()
-  const now = nowSeconds.value + clockAhead.value
+  const now = agentNow.value
   const since = Math.max(last?.until ?? startedAt.value, now - 3_600_000)
   return (
     <>

@@ -1,11 +1,14 @@
 import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import type { BoardRow } from '../../logic/board.ts'
+import { Dialog } from '../../parts/dialog.tsx'
 import { MemberName } from '../../parts/member-name.tsx'
+import { Problem } from '../../parts/notice.tsx'
 import { readAll } from '../../state/connection.ts'
 import { isCutOff, matrix, past } from '../../state/matrix.ts'
 import { localMember, members } from '../../state/members.ts'
 import { end, moment } from '../../state/moment.ts'
+import { closeDialog, openDialog } from '../../state/open-dialog.ts'
 import { routeHash } from '../../state/route.ts'
 import { client } from '../../state/session.ts'
 import { cellOf } from './cells.ts'
@@ -66,8 +69,21 @@ export function Row({ row, columns }: RowProps) {
 
 function Dismiss({ name }: { readonly name: string }) {
   const dismiss = async (): Promise<void> => {
-    await client.call(`v1/members/${encodeURIComponent(name)}`, { method: 'DELETE' })
-    await readAll()
+    try {
+      await client.call(`v1/members/${encodeURIComponent(name)}`, { method: 'DELETE' })
+      await readAll()
+    } catch (error) {
+      openDialog.value = (
+        <Dialog title={t('dismissFailed', { name })} onClose={closeDialog}>
+          <Problem error={error} />
+          <div class="dialog-buttons">
+            <button type="button" onClick={closeDialog}>
+              {t('close')}
+            </button>
+          </div>
+        </Dialog>
+      )
+    }
   }
   return (
     <button type="button" aria-label={`${t('dismiss')}: ${name}`} onClick={() => void dismiss()}>

@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals'
 import type { Verdict } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
+import { commandAt } from '../../logic/command.ts'
 import { formatMs } from '../../logic/format.ts'
 import { Fact } from '../../parts/fact.tsx'
 import { withCode } from '../../parts/with-code.tsx'
@@ -23,7 +24,7 @@ export function Steps({ title, steps }: StepsProps) {
           <li key={text}>
             <div>
               {withCode(text)}
-              {command !== undefined && <Command text={command} />}
+              {command !== undefined && <Command text={commandAt(command, document.baseURI)} />}
             </div>
           </li>
         ))}

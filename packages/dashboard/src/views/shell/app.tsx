@@ -4,7 +4,9 @@ import { t } from '../../i18n/index.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
 import { visible } from '../../logic/visible.ts'
 import { Loading } from '../../parts/notice.tsx'
+import { useUnloadWarning } from '../../parts/unload-warning.ts'
 import { hasData, isLive, stream } from '../../state/connection.ts'
+import { hasDrafts } from '../../state/drafts.ts'
 import { matrix } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
 import { openDialog } from '../../state/open-dialog.ts'
@@ -44,6 +46,7 @@ export function App() {
       : t(hasData.value ? 'lost' : 'connecting')
     document.title = name === undefined ? 'hearsay' : `${title} · ${visible(name)} · hearsay`
   })
+  useUnloadWarning(hasDrafts.value)
   const isSignedOut = signIn.value !== 'none'
   const Page = pages[view.value]
   return (

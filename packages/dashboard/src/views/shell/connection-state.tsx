@@ -3,6 +3,7 @@ import { Sign } from '../../parts/icons.tsx'
 import { isLive, stream } from '../../state/connection.ts'
 import { isCutOff, matrix } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
+import { hashWithPreferences } from '../../state/preferences.ts'
 import { signIn } from '../../state/session.ts'
 import { health } from '../../state/stats.ts'
 
@@ -48,7 +49,7 @@ function AgentMenu() {
           title={t('otherAgent')}
           value=""
           onChange={({ currentTarget: { value } }) => {
-            location.assign(`${location.protocol}//${value}/${location.hash}`)
+            location.assign(`${location.protocol}//${value}/${hashWithPreferences()}`)
           }}
         >
           <option value="">{name}</option>

@@ -23,7 +23,7 @@ export function openHelp(): void {
 }
 
 function HelpDialog() {
-  const version = stats.value?.agent?.version
+  const version = stats.value?.agent.version
   return (
     <Dialog title={t('settings')} onClose={closeDialog}>
       <div class="settings">

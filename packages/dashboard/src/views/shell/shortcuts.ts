@@ -10,7 +10,8 @@ import { openHelp } from './help-dialog.tsx'
 export function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return
-    if (document.querySelector('dialog[open]') !== null) return
+    // Escape also closes the list of an input method.
+    if (event.isComposing || document.querySelector('dialog[open]') !== null) return
     if (event.key === 'Escape') return closeDetails()
     if (isTyping(event.target) || !singleKeys.value) return
     if (pressed(event.key)) event.preventDefault()

@@ -1,7 +1,7 @@
 import { t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
-import { clockAhead, nowSeconds } from '../../state/clock.ts'
+import { agentNow } from '../../state/connection.ts'
 import { matrix, notices } from '../../state/matrix.ts'
 import { doubted, localMember } from '../../state/members.ts'
 import { routeHash } from '../../state/route.ts'
@@ -18,7 +18,7 @@ export function VerdictLine() {
   const name = localMember.value?.name
   if (verdict !== undefined && (hasVerdicts || doubtful === undefined)) {
     const { since } = verdict
-    const ageMs = nowSeconds.value + clockAhead.value - Date.parse(since ?? '')
+    const ageMs = agentNow.value - Date.parse(since ?? '')
     return (
       <a class={`verdict-line ${hasVerdicts ? 'trouble' : 'doubted'}`} href={routeHash('now')}>
         <b>{verdictWords(verdict, name).text}</b>

@@ -1,0 +1,209 @@
+import type { Page } from 'playwright-core'
+import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { Agent, Cluster } from './agent.ts'
+import { Pages, picture, row, visit } from './pages.ts'
+
+const english = {
+  use: /^Use this key/,
+  down: 'are down: b. Those that lack this key will be locked out',
+  dismiss: 'dismiss: b',
+  notDismissed: /b could not be dismissed\s+The agent could not be reached/,
+  join: /^Join members/,
+  partly: /1 of 2 addresses answered\.\s+127\.0\.0\.1:1 was not joined: .+/,
+  started: 'a started',
+  metadata: /^Set the metadata/,
+  bytes: 'Up to 504 bytes',
+  oneKey: '1 key',
+  flaps: 'b comes and goes.',
+}
+const chinese: typeof english = {
+  use: /^启用此密钥/,
+  down: '不在线：b。其中没有此密钥的成员',
+  dismiss: '移除: b',
+  notDismissed: /未能移除 b\s+无法连接 Agent/,
+  join: /^加入成员/,
+  partly: /2 个地址中有 1 个应答。\s+未能加入 127\.0\.0\.1:1。原文：.+/,
+  started: 'a 已启动',
+  metadata: /^设置元数据/,
+  bytes: '最多 504 字节',
+  oneKey: '1 个键',
+  flaps: 'b 反复掉线。',
+}
+
+const pages = new Pages()
+const cluster = new Cluster()
+const [OLD = '', NEW = ''] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'))
+const phone = { width: 390, height: 844 }
+
+afterEach(async () => {
+  await pages.closeAll()
+  await cluster.stop()
+})
+afterAll(() => pages.stop())
+
+const alone = async (...flags: string[]) => cluster.add(await Agent.start('a', ...flags))
+const stateAt = async (agent: Agent, name: string) =>
+  ((await (await agent.call(`members/${name}`)).json()) as { state?: string }).state
+
+async function pair(...flags: string[]): Promise<[Agent, Agent]> {
+  const a = await alone(...flags)
+  const b = cluster.add(await Agent.start('b', '--join', a.gossip, ...flags))
+  await expect.poll(() => stateAt(a, 'b')).toBe('alive')
+  return [a, b]
+}
+
+describe.each([
+  ['en', english],
+  ['zh', chinese],
+])('the dashboard (%s)', (locale, words) => {
+  const open = (agent: Agent, view: string) => pages.open(`${agent.url}/#/${view}`, { locale })
+
+  async function afterCrash(): Promise<[Agent, Page]> {
+    const [a, b] = await pair()
+    const page = await open(a, 'now')
+    await b.kill()
+    await page.getByRole('button', { name: words.dismiss }).waitFor()
+    return [a, page]
+  }
+
+  it('names a member that is down before it switches to another gossip key', async () => {
+    const [a, b] = await pair('--key', OLD, '--key', NEW)
+    await b.stop()
+    await expect.poll(async () => (await a.call('keys?members')).text()).toContain('"down":["b"]')
+    const page = await open(a, 'actions')
+    await page.getByRole('button', { name: words.use }).click()
+    await expect.poll(() => page.getByRole('dialog').innerText()).toContain(words.down)
+  })
+
+  it('follows changes of the gossip keys that are made elsewhere', async () => {
+    const a = await alone('--key', OLD)
+    const page = await open(a, 'actions')
+    await expect.poll(() => page.locator('.key-list li').count()).toBe(1)
+    const headers = { 'content-type': 'application/json' }
+    await a.call('keys', { method: 'POST', headers, body: JSON.stringify({ key: NEW }) })
+    await expect.poll(() => page.locator('.key-list li').count()).toBe(2)
+  })
+
+  it('stops its times while its agent is down', async () => {
+    const a = await alone()
+    await a.call('kv/k?ttl=1h', { method: 'PUT', body: 'x' })
+    const page = await open(a, 'keys')
+    await row(page, 'k').waitFor()
+    await page.clock.install()
+    await a.kill()
+    await page.locator('main[data-stale] > .banner').waitFor()
+    const before = await row(page, 'k').innerText()
+    await page.clock.fastForward(600_000)
+    await expect.poll(() => page.locator('main > .banner').innerText()).toMatch(/10 (min|分)/)
+    expect(await row(page, 'k').innerText()).toBe(before)
+  })
+
+  it('says why it could not dismiss a member', async () => {
+    const [a, page] = await afterCrash()
+    await a.kill()
+    await page.getByRole('button', { name: words.dismiss }).click()
+    await expect.poll(() => page.getByRole('dialog').innerText()).toMatch(words.notDismissed)
+    await picture(page, `dismiss-${locale}`)
+  })
+
+  it('names its own agent in the commands that it suggests', async () => {
+    const [a, page] = await afterCrash()
+    await expect
+      .poll(() => page.locator('.command span').allInnerTexts())
+      .toContain(`hearsay forget b --http ${a.http}`)
+  })
+
+  it('names the address that a join did not reach, if it reached another', async () => {
+    const a = await alone()
+    const b = cluster.add(await Agent.start('b'))
+    const page = await open(a, 'actions')
+    await page.getByRole('button', { name: words.join }).click()
+    const dialog = page.getByRole('dialog')
+    await dialog.getByRole('textbox').fill(`${b.gossip} 127.0.0.1:1`)
+    await dialog.getByRole('button', { name: words.join }).click()
+    expect(await dialog.getByRole('alert').innerText()).toMatch(words.partly)
+    await picture(page, `join-${locale}`)
+  })
+
+  it('searches the events for the words in the table, and not in their JSON', async () => {
+    const page = await open(await alone(), 'events')
+    await page.locator('[data-search]').fill(words.started)
+    await expect.poll(() => page.locator('tbody').innerText()).toContain(words.started)
+    await page.locator('[data-search]').fill('gossip')
+    await expect.poll(() => page.locator('tbody tr').count()).toBe(0)
+  })
+
+  it("dates a member's flapping from its first suspicion, and not from its join", async () => {
+    const [a, b] = await pair()
+    const page = await pages.open(`${a.url}/#/now`, { locale, timezoneId: 'UTC' })
+    await page.locator('.verdict.well .since', { hasText: /[3-9] (s|秒)/ }).waitFor()
+    const calmUntil = new Date().toISOString().slice(11, 19)
+    for (let round = 0; round < 5; round++) {
+      b.signal('SIGSTOP')
+      await expect.poll(() => stateAt(a, 'b')).toBe('suspect')
+      b.signal('SIGCONT')
+      await expect.poll(() => stateAt(a, 'b')).toBe('alive')
+    }
+    const since = page.locator('.verdict', { has: page.locator('h1', { hasText: words.flaps }) })
+    const [shown = ''] = /\d\d:\d\d:\d\d/.exec(await since.locator('.since').innerText()) ?? []
+    expect([shown, calmUntil].sort()).toEqual([calmUntil, shown])
+  })
+
+  it('names the number of bytes of metadata that fit', async () => {
+    const a = await alone()
+    const page = await open(a, 'actions')
+    await page.getByRole('button', { name: words.metadata }).click()
+    await page.getByText(words.bytes).waitFor()
+    const fits = async (bytes: number) =>
+      (await a.call('self/meta', { method: 'PUT', body: 'x'.repeat(bytes) })).ok
+    expect([await fits(504), await fits(505)]).toEqual([true, false])
+  })
+
+  it('counts one key in the singular', async () => {
+    const a = await alone()
+    await a.call('kv/k', { method: 'PUT', body: 'x' })
+    const page = await open(a, 'keys')
+    await expect.poll(() => page.locator('.toolbar-end').innerText()).toBe(words.oneKey)
+  })
+
+  it('closes the details with Back on a phone, in each view', async () => {
+    const a = await alone()
+    await a.call('kv/k', { method: 'PUT', body: 'x' })
+    const page = await pages.open(a.url, { locale, viewport: phone })
+    for (const view of ['members', 'keys', 'events']) {
+      await visit(page, view)
+      await page.locator('tbody tr').first().click()
+      await page.locator('[data-details]').waitFor()
+      await page.goBack()
+      await page.locator('tbody tr').first().waitFor()
+      expect(page.url()).toBe(`${a.url}/#/${view}`)
+    }
+  })
+
+  it('leaves no history entry behind when the details are closed', async () => {
+    const a = await alone()
+    const page = await open(a, 'now')
+    await visit(page, 'members')
+    await row(page, 'a').click()
+    await page.locator('[data-close]').click()
+    await page.waitForURL(/#\/members$/)
+    await page.goBack()
+    expect(page.url()).toBe(`${a.url}/#/now`)
+  })
+
+  it("takes the chosen language and theme along to another agent's page", async () => {
+    const [a, b] = await pair()
+    const other = locale === 'en' ? 'zh' : 'en'
+    const page = await pages.open(`${a.url}/#/events`, { locale: other }, b.url)
+    await page.locator('.through select').waitFor()
+    await page.keyboard.press('?')
+    await page.getByRole('button', { name: /^(Dark|深色)$/ }).click()
+    await page.getByRole('button', { name: locale === 'en' ? 'EN' : '中文', exact: true }).click()
+    await page.keyboard.press('Escape')
+    await page.locator('.through select').selectOption(b.http)
+    await page.waitForURL(`${b.url}/#/events`)
+    await page.reload()
+    expect(await page.locator('html').getAttribute('lang')).toMatch(locale)
+    expect(await page.locator('html').getAttribute('data-theme')).toBe('dark')
+  })
+})
