@@ -106,7 +106,7 @@ const agentLayers = {
     'cli',
     '*',
   ],
-  cli: ['client|completion|inspect|sim|views', 'backup|demo', 'commands', '*'],
+  cli: ['client|completion|inspect|sim|views', 'backup|demo', 'apply', 'commands', '*'],
   daemon: [
     'logging',
     'disk',

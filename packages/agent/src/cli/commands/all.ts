@@ -46,6 +46,10 @@ const sections: Readonly<Record<string, Section>> = {
     'kv del': ['delete a key', kvWrite],
     'kv list': ['list keys, without their values', kvRead],
     'kv watch': ['print changes of one key, some keys, or all', kvRead],
+    'kv apply': [
+      'make the keys under a prefix equal to a JSON file',
+      () => import('./kv-apply.ts'),
+    ],
     'kv export': ['save all keys to a file', kvBackup],
     'kv import': ['write the keys of an exported file', kvBackup],
   },
@@ -142,7 +146,7 @@ export const groups: Readonly<Record<string, Group>> = {
     ],
   },
   kv: {
-    summary: 'the keys that all agents share: get, put, del, list, watch, export, import',
+    summary: 'the keys that all agents share: get, put, del, list, watch, apply, export, import',
     guesses: ['get'],
     examples: [
       ['hearsay kv put greeting hello', 'write a key on the agent at 127.0.0.1:4001'],

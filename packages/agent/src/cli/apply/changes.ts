@@ -1,0 +1,82 @@
+import { Readable } from 'node:stream'
+import { decodeEntry, entryLine } from '../../contract/export-format.ts'
+import { CommandFailure, exitCodes } from '../../failure.ts'
+import { printable } from '../../output/printable.ts'
+import { type Caveats, readEntries, writeEntries } from '../backup/transfer.ts'
+import type { ApiClient } from '../client/api-client.ts'
+import { keyPath } from '../client/kv-key.ts'
+
+/** Deletes that are sent at the same time share one disk sync at the agent. */
+const parallelDeletes = 64
+
+export type Settings = ReadonlyMap<string, Buffer>
+
+export interface Differences {
+  /** The settings that the store lacks. */
+  readonly added: string[]
+  /** The settings whose key has another value, or would expire. */
+  readonly changed: string[]
+  /** The keys under the prefix that are not among the settings. */
+  readonly extra: string[]
+}
+
+/** @throws CommandFailure if the agent may lack keys, since the differences would then be wrong */
+export async function compare(
+  client: ApiClient,
+  prefix: string,
+  settings: Settings,
+): Promise<Differences> {
+  const missing = new Set(settings.keys())
+  const changed: string[] = []
+  const extra: string[] = []
+  for await (const { lines } of readEntries(client, prefix, refuseIncomplete)) {
+    for (const line of lines.toString().split('\n').slice(0, -1)) {
+      const { key, value, expiresAt } = decodeEntry(line)
+      const wanted = settings.get(key)
+      missing.delete(key)
+      if (wanted === undefined) extra.push(key)
+      else if (!wanted.equals(value) || expiresAt !== undefined) changed.push(key)
+    }
+  }
+  return { added: [...missing], changed, extra }
+}
+
+function refuseIncomplete({ incomplete, remedy = 'Use another agent.' }: Caveats): void {
+  if (!incomplete) return
+  const text = `This agent may lack keys, because ${printable(incomplete)}. Nothing was changed.`
+  throw new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', text, printable(remedy))
+}
+
+/**
+ * Writes and then deletes, so that a setting that was renamed is never absent under both names.
+ * @param done counts the changes that the agent has confirmed, also if a later one fails
+ */
+export async function change(
+  client: ApiClient,
+  writes: Settings,
+  deletes: readonly string[],
+  done: { keys: number; bytes: number; expired: number },
+): Promise<void> {
+  const lines = [...writes].map(([key, value]) =>
+    entryLine({ key, value, expiresAt: undefined }).trimEnd(),
+  )
+  if (lines.length > 0) await writeEntries(client, Readable.from([lines]), done)
+  for (let at = 0; at < deletes.length; at += parallelDeletes) {
+    const deleting = deletes.slice(at, at + parallelDeletes).map(async (key) => {
+      await remove(client, key)
+      done.keys++
+    })
+    // Wait for all deletes before throwing a failure, so that `done` is correct.
+    await Promise.allSettled(deleting)
+    await Promise.all(deleting)
+  }
+}
+
+async function remove(client: ApiClient, key: string): Promise<void> {
+  try {
+    await client.read(await client.open({ method: 'DELETE', path: keyPath(key), keepAlive: true }))
+  } catch (error) {
+    // The key has expired or was deleted since the comparison.
+    if (!(error instanceof CommandFailure && error.code === 'ERR_KV_UNKNOWN_KEY')) throw error
+  }
+}
