@@ -11,7 +11,7 @@ import { type ClusterVariables, clusterVariables } from './cluster-variables.ts'
 
 const lookupMs = 2_000
 
-/** Finds out which cluster a running agent belongs to, using only routes that every release has. */
+/** Finds out which cluster a running agent belongs to. */
 export class AgentIdentity {
   readonly name: string
   readonly label: string | undefined
@@ -33,10 +33,6 @@ export class AgentIdentity {
     this.label = typeof label === 'string' ? label : undefined
   }
 
-  /**
-   * Whether the agent's configuration shows which coordinator it uses. False if it has no
-   * coordinator, or is older than 0.5.
-   */
   get namesCoordinator(): boolean {
     return this.configuredIds('coordinator').length > 0
   }

@@ -130,9 +130,7 @@ async function isAgent(http: string, signal: AbortSignal): Promise<boolean> {
  */
 export function noteSilent(output: Output, silent: readonly string[], consequence: string): void {
   if (silent.length === 0) return
-  output.narrate(
-    `No answer from ${silent.join(', ')} (unreachable, blocked or older than 0.4): ${consequence}`,
-  )
+  output.narrate(`No answer from ${silent.join(', ')} (unreachable or blocked): ${consequence}`)
 }
 
 /**
