@@ -1,15 +1,6 @@
-// `hearsay top` and `hearsay keys` on a real terminal, under a shell with job control.
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+// `hearsay top` on a real terminal, under a shell with job control.
 import { beforeAll, expect, it } from 'vitest'
-import {
-  hearsayOf,
-  installDebian,
-  Process,
-  root,
-  startAgent,
-  temporaryFolder,
-} from '../../support/index.ts'
+import { hearsayOf, installDebian, Process, startAgent } from '../../support/index.ts'
 
 beforeAll(() => installDebian('ps'))
 
@@ -50,36 +41,4 @@ it('top keeps drawing after Ctrl-Z and bg', async () => {
   await terminal.printed(/Press Ctrl-C to quit/)
   terminal.writeLine('')
   expect(await terminal.ended).toBe(7)
-})
-
-const [OLD, NEW] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'))
-const use = `${hearsay} keys use ${NEW}`
-const piped = `echo ${NEW} | ${hearsay} keys use -`
-const npx = `npx --prefix '${root}' --no-install hearsay keys use ${NEW}`
-const npmRun = `npm run --silent hearsay keys use ${NEW}`
-const inScript = (command) => `sh -c "${command} && true"`
-
-it.each([
-  ['asks a person', use, 1],
-  ['asks a person who pipes the key in', piped, 1],
-  ['asks a person who uses npx', npx, 1],
-  ['asks a person who uses another launcher', npmRun, 1],
-  ['does not ask behind `timeout`', `timeout --foreground 60 ${use}`, 0],
-  ['does not ask a script', inScript(use), 0],
-  ['does not ask a script that ends with the command', `sh -c "true; ${use}"`, 0],
-  ['does not ask a script that pipes the key in', inScript(piped), 0],
-  ['does not ask a script that uses npx', inScript(npx), 0],
-  ['does not ask a background job', `${use} & wait $!`, 0],
-  ['does not ask without a controlling terminal', piped.replace('|', '| setsid --wait'), 0],
-])('keys use, before it cuts off a member, %s', async (_, code, exitCode) => {
-  const { gossip, http } = await startAgent(['--name', 'a', '--key', OLD])
-  await startAgent(['--name', 'b', '--key', OLD, '--join', gossip])
-  const keys = async () => await (await fetch(`http://${http}/v1/keys?members`)).json()
-  await expect.poll(keys).toMatchObject({ members: [{ name: 'b' }] })
-  const project = temporaryFolder()
-  writeFileSync(join(project, 'package.json'), JSON.stringify({ scripts: { hearsay } }))
-  const terminal = onTerminal(`cd '${project}'; export HEARSAY_HTTP=${http}; ${code}; exit $?`)
-  await terminal.printed(/cuts the agent off/)
-  terminal.writeLine('n')
-  expect(await terminal.ended).toBe(exitCode)
 })

@@ -79,8 +79,8 @@ export function scenesIn(
     'wrong-key': {
       code: 'wrong-key',
       strike: async () => {
-        await run('db-2', `hearsay keys add ${otherKey} && hearsay keys use ${otherKey}`)
-        await run('db-2', `hearsay keys remove ${world.key}`)
+        await run('db-2', `hearsay keys add ${otherKey} && hearsay keys use ${otherKey} --force`)
+        await run('db-2', `hearsay keys remove ${world.key} --force`)
       },
       lines: [
         'hearsay doctor',

@@ -1,6 +1,7 @@
 import { cleanEnvironment } from '@hearsay/input'
 import { Command, CommanderError, Option } from 'commander'
-import type { commonFlags } from '../configuration/common-flags.ts'
+import { checkEncoding } from '../configuration/as-typed.ts'
+import { commonFlags } from '../configuration/common-flags.ts'
 import { readConfigurationFile, soundsLikeJoin } from '../configuration/file.ts'
 import { type Flag, flagName, type Values } from '../configuration/flag.ts'
 import { type Given, resolveFlags, unknownVariableWarnings } from '../configuration/resolve.ts'
@@ -23,6 +24,7 @@ not be reached; 130 interrupted by SIGINT; 143 interrupted by SIGTERM or SIGHUP.
  * @throws CommandFailure, CommanderError
  */
 export async function runProgram(words: readonly string[], io: ProcessIo): Promise<ExitCode> {
+  for (const [index, word] of words.entries()) checkEncoding(word, `Argument ${index + 1}`)
   let exitCode: ExitCode = exitCodes.done
   const named = withOurCommand(words[0] === 'help' ? [...words.slice(1), '--help'] : words)
   const asked = await loadCommands(named)
@@ -178,29 +180,32 @@ async function runCommand(
 ): Promise<ExitCode> {
   const { flags, run, streams } = specification
   const environment = cleanEnvironment(io.environment)
-  const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
+  const paths = resolveFlags({ config: commonFlags.config }, { commandLine, environment }).values
+    .config
   // All commands share the environment and the configuration file, so an unknown name may be
   // another command's flag. To find out, we must load all commands, which is slow. We do that only
   // to validate a configuration file, or before `agent` warns about an unknown variable.
   const own = flagNames([specification])
   const hasUnknownVariables = unknownVariableWarnings(environment, own.keys()).length > 0
   const isAgent = specification.name === 'agent'
-  const needsAll = path !== '' || (isAgent && hasUnknownVariables)
+  const needsAll = paths.length > 0 || (isAgent && hasUnknownVariables)
   const known = needsAll ? flagNames(await loadCommands()) : own
   const effective = [...(isAgent ? own : known).keys()]
-  const file = path === '' ? undefined : readConfigurationFile(path, known, effective)
-  const given = resolveFlags(flags, { commandLine, environment, file })
+  const files = paths.map((path) => readConfigurationFile(path, known, effective))
+  const given = resolveFlags(flags, { commandLine, environment, files })
   // HEARSAY_SEED and HEARSAY_NODES are for other commands, but an agent's user means HEARSAY_JOIN.
   const expected = [...known.keys()].filter((name) => !soundsLikeJoin(name))
   const notes = [
     ...given.notes,
-    ...(file?.notes ?? []),
+    ...files.flatMap((file) => file.notes),
     ...(isAgent ? unknownVariableWarnings(environment, expected) : []),
   ]
   const resolved = { ...given, notes }
   const { values } = resolved
   const kind = streams?.(values) === true ? 'stream' : 'answer'
   const output = new Output(io, values as Values<typeof commonFlags>, kind)
+  // The agent writes the notes to its log.
+  if (!isAgent) for (const note of notes) output.narrate(note)
   return (await run({ resolved, values, operands, io, output })) ?? exitCodes.done
 }
 

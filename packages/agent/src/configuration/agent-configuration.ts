@@ -22,6 +22,8 @@ export interface AgentConfiguration extends Values<typeof agentFlags>, GossipCon
   readonly bind: GivenAddress
   readonly http: GivenAddress
   readonly storeMode: StoreMode
+  /** Where `key` was given, as messages name it. */
+  readonly keySetting: string
 }
 
 /**
@@ -57,7 +59,7 @@ export async function agentConfiguration(resolved: ResolvedFlags): Promise<Agent
   checkExposure(resolved, bind, http)
   const gossip = gossipConfiguration(resolved)
   const storeMode = gossip.kv === 'none' ? 'none' : storeModeOf(resolved, gossip.kv)
-  return { ...values, bind, advertise, http, ...gossip, storeMode }
+  return { ...values, bind, advertise, http, ...gossip, storeMode, keySetting: origins.key.label }
 }
 
 function storeModeOf({ values, origins }: ResolvedFlags, wire: 'native' | 'go-example'): StoreMode {

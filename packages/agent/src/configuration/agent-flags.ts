@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { splitPairs } from '@hearsay/input'
 import { limits } from '@hearsay/memberlist'
 import { readAddress, readJoinAddress, readPort } from './address.ts'
@@ -6,6 +7,7 @@ import { commonFlags, readToken } from './common-flags.ts'
 import { readDuration } from './duration.ts'
 import { choice, collected, defaulted, repeated, single, toggle } from './flag.ts'
 import { readKey } from './key.ts'
+import { readPath } from './path.ts'
 import { Refusal } from './refusal.ts'
 import { profileNames, readSettings } from './settings.ts'
 
@@ -56,7 +58,7 @@ export const agentFlags = {
   keyringFile: single(
     'FILE',
     'file with a JSON list of encryption keys; the agent updates the file when the keys change',
-    path('FILE'),
+    readPath,
   ),
   label: single(
     'L',
@@ -94,13 +96,13 @@ export const agentFlags = {
   tlsCert: single(
     'FILE',
     'PEM certificate for gossip; a renewed file is used without a restart',
-    path('FILE'),
+    readPath,
   ),
-  tlsKey: single('FILE', 'PEM private key for --tls-cert', path('FILE')),
+  tlsKey: single('FILE', 'PEM private key for --tls-cert', readPath),
   tlsCa: single(
     'FILE',
     'PEM certificates of the CAs that sign the certificates of other members',
-    path('FILE'),
+    readPath,
   ),
   tlsServerName: single(
     'NAME',
@@ -163,7 +165,7 @@ export const agentFlags = {
   dataDir: single(
     'DIR',
     'save the key/value store, the gossip keys and the list of known members in this folder. Without it or --in-memory, the agent refuses writes to the store',
-    path('DIR'),
+    (text) => resolve(readPath(text)),
   ),
   inMemory: toggle('take writes without --data-dir; the keys are lost when the last agent stops'),
   kv: choice(
@@ -193,13 +195,6 @@ function bounded(what: string, maxBytes: number): (text: string) => string {
     const bytes = new TextEncoder().encode(text).length
     if (bytes >= 1 && bytes <= maxBytes) return text
     throw new Refusal(`a ${what} of 1 to ${maxBytes} bytes`, `${bytes} bytes`)
-  }
-}
-
-function path(placeholder: string): (text: string) => string {
-  return (text) => {
-    if (text === '' || text.includes('\0')) throw new Refusal(`a ${placeholder} name`)
-    return text
   }
 }
 

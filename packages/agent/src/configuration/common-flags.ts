@@ -2,14 +2,16 @@ import { colorChoices } from '../output/color.ts'
 import { type Format, formats } from '../output/output.ts'
 import { addressText, readAddress } from './address.ts'
 import { readDuration } from './duration.ts'
-import { choice, defaulted, oneOf, single } from './flag.ts'
+import { choice, defaulted, oneOf, repeated, single } from './flag.ts'
+import { readPath } from './path.ts'
 import { Refusal } from './refusal.ts'
 
 export const commonFlags = {
-  config: single(
+  config: repeated(
     'FILE',
-    'configuration file (JSON); the environment and flags override it',
-    (text) => text,
+    'configuration file (JSON); a later file, the environment and flags override it',
+    readPath,
+    { partsOf: (text) => [text] },
   ),
   output: single<Format>('FORMAT', 'how data is written to stdout', oneOf(formats), {
     short: 'o',

@@ -1,6 +1,7 @@
-import { readJsonFile } from '@hearsay/input'
+import { decodeText, parseJsonInput, readInputFile, readJsonFile } from '@hearsay/input'
 import { closest } from '@hearsay/memberlist/internal'
 import { asUsage, usageFailure } from '../failure.ts'
+import { checkJsonIsExact } from './as-typed.ts'
 import { flagName } from './flag.ts'
 import type { Given } from './resolve.ts'
 
@@ -25,8 +26,11 @@ export function readConfigurationFile(
       const hint = suggestion(name, effective) ?? '`hearsay agent --help` lists the settings.'
       throw usageFailure(`${path}: "${name}" is not a setting.`, hint)
     }
-    if (key === 'config') notes.push(`${path}: "${name}" is ignored: a file cannot name another.`)
-    else if (!effective.includes(flagName(name))) {
+    if (key === 'config') {
+      notes.push(`${path}: "${name}" is ignored: a file cannot name another. Repeat --config.`)
+      continue
+    }
+    if (!effective.includes(flagName(name))) {
       const hint = soundsLikeJoin(name) ? ` ${suggestion(name, effective)}` : ''
       notes.push(`${path}: "${name}" has no effect on the agent: it is for other commands.${hint}`)
     }
@@ -53,8 +57,12 @@ export function readSettingsFile(path: string, maxBytes?: number): unknown {
   return asUsage(() => readJsonFile(path, maxBytes))
 }
 
+const textSettings = new Set(['name', 'label', 'meta', 'key', 'token', 'prefix'])
+
 function parse(path: string): object {
-  const value = readSettingsFile(path)
+  const json = asUsage(() => decodeText(readInputFile(path), path))
+  const value = asUsage(() => parseJsonInput(json, path))
+  checkJsonIsExact(json, path, (name) => textSettings.has(name))
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   throw usageFailure(
     `The file of --config, ${path}, is not a JSON object; expected one, such as {"port": 4001}.`,

@@ -1,4 +1,6 @@
 import { isEmptyList, isServiceLink, splitList } from '@hearsay/input'
+import { usageFailure } from '../failure.ts'
+import { checkEncoding } from './as-typed.ts'
 import { environmentName, type Flag, type Flags, flagName, type Values } from './flag.ts'
 import { Refusal, readGiven } from './refusal.ts'
 
@@ -24,22 +26,24 @@ export type Given = Readonly<Record<string, readonly string[]>>
 export interface Layers {
   readonly commandLine: Given
   readonly environment: Readonly<Record<string, string | undefined>>
-  readonly file?: { readonly path: string; readonly given: Given } | undefined
+  /** The configuration files, in the order in which they apply. */
+  readonly files?: readonly { readonly path: string; readonly given: Given }[]
 }
 
 /**
- * An empty list or object in the configuration file means "not set", except for these flags. They
- * protect the cluster or its data, so a template that lacks their value must not turn them off.
+ * The flags that protect the cluster or its data. Another flag may be overridden by repeating it,
+ * or unset by an empty list in a file. For these flags both are errors, so that no template or
+ * wrapper script turns them off by mistake.
  */
 const protections = new Set([
   ...['key', 'keyringFile', 'token', 'label', 'requireJoin', 'dataDir'],
   ...['transport', 'tlsCert', 'tlsKey', 'tlsCa', 'tlsServerName'],
-  ...['acks', 'ifAbsent', 'ifVersion', 'prefix'],
+  ...['acks', 'ifAbsent', 'ifVersion', 'prefix', 'file'],
 ])
 
 /**
  * Determines the value of every flag. The command line overrides the environment, which overrides
- * the file.
+ * the files.
  * @throws CommandFailure with exit code 2 if a value is invalid. The message gives the expected
  * form, and never shows the value of a secret flag.
  */
@@ -49,8 +53,10 @@ export function resolveFlags<F extends Flags>(flags: F, layers: Layers): Resolve
   const given: Record<string, readonly string[]> = {}
   const notes: string[] = []
   for (const [key, flag] of Object.entries(flags)) {
-    const { texts, origin } = find(key, flag, layers, notes)
-    if (key === 'set') notes.push(...replacedSettings(origin, layers))
+    const { lists, origin } = find(key, flag, layers, notes)
+    const texts = lists.length === 0 ? undefined : lists.flat()
+    for (const list of lists) notes.push(...overriddenRepeats(key, flag, list, origin))
+    if (key === 'set' || key === 'config') notes.push(...replacedSources(key, origin, layers))
     origins[key] = origin
     values[key] = texts === undefined ? flag.initial : readOrRefuse(flag, texts, origin)
     if (texts !== undefined) given[key] = texts
@@ -58,53 +64,76 @@ export function resolveFlags<F extends Flags>(flags: F, layers: Layers): Resolve
   return { values, origins, texts: given, notes } as unknown as Resolved<F>
 }
 
+/** Returns the flag's values from the source that wins, with one list for each file. */
 function find(
   key: string,
   flag: Flag<unknown>,
-  layers: Layers,
+  { commandLine, environment, files = [] }: Layers,
   notes: string[],
-): { texts: readonly string[] | undefined; origin: Origin } {
+): { lists: (readonly string[])[]; origin: Origin } {
   const split = (texts: readonly string[]) => (flag.commas ? texts.flatMap(splitList) : texts)
-  const given = layers.commandLine[key]
+  const given = commandLine[key]
   if (given !== undefined) {
-    return { texts: split(given), origin: { source: 'flag', label: `--${flagName(key)}` } }
+    return { lists: [split(given)], origin: { source: 'flag', label: `--${flagName(key)}` } }
   }
-  for (const name of [key, ...flag.aliases].map(environmentName)) {
-    const text = layers.environment[name]
-    if (text === undefined || text === '') continue
+  const variables = [key, ...flag.aliases].map(environmentName).filter((name) => environment[name])
+  for (const name of variables) {
+    const text = environment[name] ?? ''
     if (isServiceLink(name, text)) {
       notes.push(`${name} is ignored: ${text} is what Kubernetes sets for a service of that name.`)
       continue
     }
-    const texts = key === 'join' && isEmptyList(text) ? undefined : flag.partsOf(text)
-    return { texts, origin: { source: 'environment', label: name } }
+    checkEncoding(text, name)
+    for (const other of variables.filter((each) => environment[each] !== text))
+      notes.push(`${other} is ignored, because ${name} is set too.`)
+    const lists = key === 'join' && isEmptyList(text) ? [] : [flag.partsOf(text)]
+    return { lists, origin: { source: 'environment', label: name } }
   }
-  const filed = layers.file?.given[key]
-  if (layers.file !== undefined && filed !== undefined) {
-    const label = `${layers.file.path}: ${flagName(key)}`
-    const texts = split(filed)
-    if (texts.length > 0 || protections.has(key))
-      return { texts, origin: { source: 'file', label } }
+  const filed = files.flatMap(({ path, given: { [key]: texts } }) =>
+    texts && (split(texts).length > 0 || protections.has(key)) ? { path, list: split(texts) } : [],
+  )
+  // Lists add up, as in Consul. A later file replaces the gossip keys, since the old ones may have
+  // leaked.
+  const used = flag.repeatable && !flag.secret ? filed : filed.slice(-1)
+  if (used.length === 0) return { lists: [], origin: { source: 'default', label: 'default' } }
+  const label = `${used.map(({ path }) => path).join(', ')}: ${flagName(key)}`
+  return { lists: used.map(({ list }) => list), origin: { source: 'file', label } }
+}
+
+/** Warns if one source gives a flag, or a NAME=VALUE pair, several values of which the last wins. */
+function overriddenRepeats(
+  key: string,
+  flag: Flag<unknown>,
+  list: readonly string[],
+  { label }: Origin,
+): string[] {
+  const texts = [...new Set(list)]
+  const ignored = 'is given more than once, and only its last value applies.'
+  if (key === 'set' || key === 'meta') {
+    const names = texts.map((text) => text.split('=')[0])
+    const repeats = new Set(names.filter((name, index) => names.indexOf(name) < index))
+    return [...repeats].map((name) => `${label} ${name} ${ignored}`)
   }
-  return { texts: undefined, origin: { source: 'default', label: 'default' } }
+  if (flag.repeatable || texts.length < 2) return []
+  if (!protections.has(key)) return [`${label} ${ignored}`]
+  throw usageFailure(`${label} is given ${texts.length} different values; expected one.`)
 }
 
 /**
- * Warns about settings that are ignored. For example, a single `--set` flag replaces all settings
- * in `HEARSAY_SET` and in the configuration file. We do not merge them, because that could activate
- * an insecure setting that the user has forgotten.
+ * Warns about the sources of a list that a stronger source replaces. For example, a single `--set`
+ * flag replaces all settings in `HEARSAY_SET` and in the configuration file. We do not merge them,
+ * because that could activate an insecure setting that the user has forgotten.
  */
-function replacedSettings(used: Origin, { environment, file }: Layers): string[] {
-  const sources = [
-    ...(environment['HEARSAY_SET'] ? ['HEARSAY_SET'] : []),
-    ...(file?.given['set']?.length ? [`${file.path}: set`] : []),
-  ]
-  return sources
-    .filter((label) => label !== used.label)
-    .map(
-      (label) =>
-        `${label} is ignored, because ${used.label} replaces it as a whole. Put all settings in one of the two.`,
-    )
+function replacedSources(key: string, used: Origin, { environment, files = [] }: Layers): string[] {
+  const variable = environmentName(key)
+  const filed = used.source === 'file' ? [] : files.filter(({ given }) => given[key]?.length)
+  return [
+    ...(used.source === 'flag' && environment[variable] ? [variable] : []),
+    ...filed.map(({ path }) => `${path}: ${key}`),
+  ].map(
+    (label) =>
+      `${label} is ignored, because ${used.label} replaces it as a whole. Put all settings in one of the two.`,
+  )
 }
 
 function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Origin): unknown {

@@ -151,6 +151,13 @@ const keySchema = z.strictObject({
 })
 export const keysSchema = object('Keys', {
   keys: z.array(keySchema),
+  restartsWith: z
+    .strictObject({
+      setting: text.describe('Where the keys were given, such as HEARSAY_KEY'),
+      ids: z.array(text).describe('The ids of the keys that it had at the start'),
+    })
+    .optional()
+    .describe('Set if the agent cannot save its keys, so that a restart undoes every change'),
   warning: text.optional().describe('Set if the change may have cut this agent off'),
   members: z
     .array(
@@ -161,6 +168,10 @@ export const keysSchema = object('Keys', {
     )
     .optional()
     .describe('The other members that have reported their keys, with `?members` only'),
+  unasked: z
+    .array(text)
+    .optional()
+    .describe('The running members that have not reported their keys, with `?members` only'),
   down: z
     .array(text)
     .optional()

@@ -2,9 +2,10 @@ import { checkFormat } from '@hearsay/kv/internal'
 import { Keyring, MemoryNetwork } from '@hearsay/memberlist'
 import { checkTlsFiles } from '@hearsay/memberlist/transport'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
-import { checkDataDirectory, keyringPathIn, storePathIn } from './disk/data-directory.ts'
+import { checkDataDirectory, storePathIn } from './disk/data-directory.ts'
+import { startingKeys } from './disk/saved-keys.ts'
 import { openGossip } from './network/gossip.ts'
-import { Keys, readSavedKeys } from './network/keys.ts'
+import { Keys } from './network/keys.ts'
 
 /**
  * Validates the files and options as a starting agent would, for `agent --check`. It opens no port
@@ -15,14 +16,13 @@ import { Keys, readSavedKeys } from './network/keys.ts'
 export async function checkAgent(
   configuration: AgentConfiguration,
 ): Promise<{ readonly keys: readonly Uint8Array[]; readonly keyringPath: string | undefined }> {
-  const { dataDir, key, keyringFile, kv, tls } = configuration
+  const { dataDir, kv, tls } = configuration
   if (tls !== undefined) await checkTlsFiles(tls)
   if (dataDir !== undefined) checkDataDirectory(dataDir)
   if (dataDir !== undefined && kv !== 'none') checkFormat(storePathIn(dataDir, kv))
-  const dataPath = dataDir && keyringPathIn(dataDir)
-  const keys = readSavedKeys(keyringFile, dataPath) ?? key
+  const { keys, path: keyringPath } = startingKeys(configuration)
   await checkMember(configuration, keys)
-  return { keys, keyringPath: keyringFile ?? dataPath }
+  return { keys, keyringPath }
 }
 
 /**

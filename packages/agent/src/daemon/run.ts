@@ -11,8 +11,7 @@ import { keepTicksFast } from './fast-ticks.ts'
 import { createLog, type Log } from './logging/log.ts'
 import { type StartOptions, withAgent } from './start.ts'
 
-interface RunOptions extends Pick<StartOptions, 'configuration' | 'report'> {
-  readonly notes: readonly string[]
+interface RunOptions extends Pick<StartOptions, 'configuration' | 'notes' | 'report'> {
   readonly output: Output
   readonly io: ProcessIo
 }
@@ -33,7 +32,6 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
   const { interrupted, stderr, stdout } = io
   keepTicksFast()
   const log = createLog(stderr, configuration, output.narrationPaint)
-  for (const note of notes) log.warn(note)
   const events = new EventLog()
   const stopWriting = writeEvents(events, log, output, stdout)
   const asked = new AbortController()
@@ -42,7 +40,7 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
   // terminal.
   const narratesEvents = output.format !== 'table' || stderr.isTTY !== true
   const parts = {
-    ...{ configuration, report, log, events },
+    ...{ configuration, notes, report, log, events },
     ...{ narratesEvents, onLeaveAsked, interrupted },
   }
   await withAgent(parts, async (agent, toJoin, server) => {

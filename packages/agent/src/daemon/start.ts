@@ -30,6 +30,8 @@ const seedGraceMs = 900
 export interface StartOptions
   extends Pick<AgentParts, 'events' | 'log' | 'narratesEvents' | 'onLeaveAsked'> {
   readonly configuration: AgentConfiguration
+  /** Warnings about the configuration, for the log. */
+  readonly notes: readonly string[]
   readonly report: Pick<ConfigJson, 'values' | 'settings'>
   /**
    * Cancels the startup. The step in progress finishes first. The agent does not announce that it
@@ -45,7 +47,7 @@ export interface StartOptions
  * run), and the server
  */
 export async function withAgent(
-  { configuration, report: given, interrupted, ...parts }: StartOptions,
+  { configuration, notes, report: given, interrupted, ...parts }: StartOptions,
   run: (agent: Agent, toJoin: readonly string[], server: HttpServer) => Promise<void>,
 ): Promise<void> {
   const { dataDir, forgetFailed: forgetFailedMs, kv, linkPort } = configuration
@@ -54,6 +56,8 @@ export async function withAgent(
   try {
     const data = dataDir === undefined ? undefined : await DataDirectory.open(dataDir)
     closes.push(() => data?.release())
+    if (dataDir !== undefined) log.info(`The data directory is ${dataDir}.`)
+    for (const note of notes) log.warn(note)
     const starting = new StartingApp(configuration.token, configuration.corsOrigin)
     // With a data directory, open the HTTP port first, so that health checks are answered. Loading
     // a large store can take longer than a liveness probe allows.
@@ -67,7 +71,7 @@ export async function withAgent(
     closes.push(() => store[Symbol.asyncDispose]())
     holdWarnings(store)
     store.on('dropped', new SetAside(data?.path, log).save)
-    const keys = openKeys(configuration, data?.keyringPath, log)
+    const keys = openKeys(configuration, log)
     const warning = keys.keyring && plaintextWarning(configuration.settings)
     if (warning !== undefined) log.warn(warning)
     interrupted.throwIfAborted()
@@ -122,12 +126,11 @@ export async function withAgent(
     }
     const { corsOrigin: corsOrigins, token } = configuration
     const page = new PageFiles(builtPage())
-    const keyringPath = configuration.keyringFile ?? data?.keyringPath
     const report = {
       store: configuration.storeMode,
       settings: given.settings,
       get values() {
-        return withKeysInEffect(given.values, keys.keyring?.keys ?? [], keyringPath)
+        return withKeysInEffect(given.values, keys.keyring?.keys ?? [], keys.path)
       },
     }
     const app = new App({ agent, corsOrigins, page, report, token })

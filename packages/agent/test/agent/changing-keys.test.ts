@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Memberlist } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { keyId, readKey } from '../../src/configuration/key.ts'
 import { run } from '../commands/run.ts'
-import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { eventually, started } from './started.ts'
 
 const [OLD, NEW] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'))
@@ -17,6 +17,14 @@ function disk() {
   return ['--data-dir', folder]
 }
 
+/** A data directory as release 0.14 leaves it: with saved keys, but no record of the given ones. */
+function diskWith(...keys) {
+  const data = disk()
+  writeFileSync(join(data[1], 'keyring.json'), JSON.stringify(keys))
+  return data
+}
+
+const given = (keys) => keys.flatMap((key) => ['--key', key])
 const agent = (...flags) => started(flags, { HEARSAY_IN_MEMORY: 'true' })
 
 test('An agent with the wrong gossip key does not become ready until it gets the right key, even if a client has written to it', async () => {
@@ -27,19 +35,20 @@ test('An agent with the wrong gossip key does not become ready until it gets the
   await refused.reaches({
     reasons: [{ code: 'wrong-key', text: expect.stringContaining(seed.gossip) }],
   })
-  expect((await refused.command('keys', 'add', OLD)).stderr).toBe('')
-  expect((await refused.command('keys', 'use', OLD)).stderr).toBe('')
+  expect((await refused.command('keys', 'add', OLD)).exitCode).toBe(0)
+  expect((await refused.command('keys', 'use', OLD)).exitCode).toBe(0)
   await refused.reaches({ status: 'ready' })
   expect(await refused.get('/v1/kv/price')).toBe(42)
   expect(await refused.stop()).not.toContain('in memory')
   expect(await seed.stop()).toContain('stops with 2 keys in memory')
 })
 
-test('After a restart, an agent uses its saved gossip key instead of --key, and becomes ready with its stored data even if the cluster rejects that key', async () => {
+test('Without a record of the given keys, an agent uses its saved gossip key instead of --key, and becomes ready with its stored data even if the cluster rejects that key', async () => {
   const data = disk()
   const first = await agent('--key', OLD, ...data)
   await first.put('price')
   expect(await first.stop()).not.toContain('in memory')
+  rmSync(join(data[1], 'given-key-ids.json'))
   const seed = await agent('--key', NEW)
   const again = await agent('--key', NEW, '--join', seed.gossip, ...data)
   await again.reaches({ status: 'ready' })
@@ -56,12 +65,13 @@ test.each([
   ['all rounds', [OLD]],
   ['the last two rounds', [OLD, NEW]],
 ])(
-  'An agent that has missed %s of a rotation rejoins after the command that doctor prints',
+  'An agent of 0.14 that has missed %s of a rotation rejoins after the command that doctor prints',
   async (_, saved) => {
     const data = disk()
     const first = await agent(...saved.flatMap((key) => ['--key', key]), ...data)
     await first.put('own')
     await first.stop()
+    rmSync(join(data[1], 'given-key-ids.json'))
     const seed = await agent('--key', NEW)
     const again = await agent('--key', NEW, '--join', seed.gossip, ...data)
     const command = await eventually(async () => {
@@ -75,18 +85,16 @@ test.each([
 )
 
 test('An agent that has members says how to switch back from the given key', async () => {
-  const data = disk()
-  await (await agent('--key', NEW, ...data)).stop()
+  const data = diskWith(NEW)
   const seed = await agent('--key', NEW)
   const { command, get } = await agent('--key', OLD, '--join', seed.gossip, ...data)
   await eventually(async () => expect((await get('/v1/keys?members')).members).toHaveLength(1))
-  const { stderr } = await command('keys', 'use', keyId(readKey(OLD)))
+  const { stderr } = await command('keys', 'use', keyId(readKey(OLD)), '--force')
   expect(stderr).toContain(`go back with \`hearsay keys use ${keyId(readKey(NEW))}`)
 })
 
 test('The id of the given key is refused again once that key has been used and removed', async () => {
-  const data = disk()
-  await (await agent('--key', OLD, ...data)).stop()
+  const data = diskWith(OLD)
   const { command } = await agent('--key', NEW, ...data)
   const id = keyId(readKey(NEW))
   const codes = []
@@ -128,22 +136,10 @@ describe('In a rotation on two agents,', () => {
   const [oldId, newId] = [OLD, NEW].map((key) => keyId(readKey(key)))
 
   async function pair(keysOfA, keysOfB) {
-    const flags = (keys) => keys.flatMap((key) => ['--key', key])
-    const a = await agent('--name', 'a', ...flags(keysOfA))
-    const b = await agent('--name', 'b', '--join', a.gossip, ...flags(keysOfB))
+    const a = await agent('--name', 'a', ...given(keysOfA), ...disk())
+    const b = await agent('--name', 'b', '--join', a.gossip, ...given(keysOfB), ...disk())
     await eventually(async () => expect((await a.get('/v1/keys?members')).members).toHaveLength(1))
     return [a, b]
-  }
-
-  /** Runs `keys use` with the new key at a terminal, where somebody types the answer. */
-  async function useAtTerminal({ get, http }, typed, { flags = [], change = () => {} } = {}) {
-    const io = fakeProcessIo({ stdin: typed, terminal: { columns: 100, rows: 30 } })
-    io.stdin.isTTY = true
-    io.stderr.isTTY = true
-    change(io)
-    const { exitCode, stderr } = await run(['keys', 'use', newId, '--http', http, ...flags], io)
-    const isChanged = (await get('/v1/keys')).keys[0].id === newId
-    return { exitCode, isAsked: stderr.includes('[y/N]'), isChanged }
   }
 
   test('the right order of steps prints no warning', async () => {
@@ -170,10 +166,17 @@ describe('In a rotation on two agents,', () => {
       [newId],
     ],
   ])(
-    'a script that runs `keys %s` too early is warned, and goes on',
+    '`keys %s` that comes too early fails and changes nothing, unless it has --force',
     async (verb, key, ofA, ofB, warning, ids) => {
       const [a] = await pair(ofA, ofB)
-      const { exitCode, stderr, stdout } = await a.command('keys', verb, key)
+      const before = await a.get('/v1/keys')
+      expect((await a.command('keys', verb, key)).failure).toMatchObject({
+        exitCode: 1,
+        message: expect.stringContaining(warning),
+        hint: expect.stringContaining('--force'),
+      })
+      expect(await a.get('/v1/keys')).toEqual(before)
+      const { exitCode, stderr, stdout } = await a.command('keys', verb, key, '--force')
       expect(exitCode).toBe(0)
       expect(stderr).toContain(warning)
       expect(stderr).not.toContain(key)
@@ -190,26 +193,78 @@ describe('In a rotation on two agents,', () => {
     const [a] = await pair([OLD], [OLD])
     expect(await a.command('keys', verb, id)).toMatchObject({ exitCode: 1, stderr: '' })
   })
+})
+
+test('`keys use` names a member that cannot report its keys', async () => {
+  const { command, get, gossip } = await agent('--key', OLD)
+  const bind = { host: '127.0.0.1', port: 0 }
+  const plain = await Memberlist.create({ name: 'plain', secretKey: OLD, bind })
+  onTestFinished(() => plain.shutdown())
+  await plain.join([gossip])
+  await eventually(async () => expect((await get('/v1/keys?members')).unasked).toEqual(['plain']))
+  expect((await command('keys', 'use', NEW)).stderr).toContain('plain could not be asked')
+})
+
+test('An agent that cannot save its keys names the setting to change, once they differ from it', async () => {
+  const { command, get } = await started([], { HEARSAY_KEY: OLD })
+  const ids = [keyId(readKey(OLD))]
+  expect((await get('/v1/keys')).restartsWith).toEqual({ setting: 'HEARSAY_KEY', ids })
+  expect((await command('keys', 'list')).stderr).toBe('')
+  for (const words of [['add', NEW], ['use', NEW], ['remove', OLD], ['list']])
+    expect((await command('keys', ...words)).stderr).toContain('current keys in HEARSAY_KEY')
+})
+
+describe('At a restart with a data directory,', () => {
+  const THIRD = Buffer.alloc(32, 3).toString('base64')
+  const rotation = [`add ${NEW}`, `use ${NEW}`, `remove ${OLD}`]
+
+  /** Starts an agent with each list of keys in turn, and runs the commands at the first. */
+  async function restarted(commands, ...starts) {
+    const data = disk()
+    let last: object | undefined
+    for (const keys of starts) {
+      const check = await run(['agent', '--check', '-o', 'json', ...given(keys), ...data])
+      const { command, get, stop } = await agent(...given(keys), ...data)
+      const ids = (await get('/v1/keys')).keys.map(({ id }) => `(hidden, id ${id})`)
+      expect(JSON.parse(check.stdout).values.find(({ name }) => name === 'key').value).toEqual(ids)
+      if (last === undefined) for (const line of commands) await command('keys', ...line.split(' '))
+      last = { ids, log: await stop() }
+    }
+    return last
+  }
 
   test.each([
-    ['y\n', { exitCode: 0, isAsked: true, isChanged: true }],
-    ['\n', { exitCode: 1, isAsked: true, isChanged: false }],
-    ['', { exitCode: 1, isAsked: true, isChanged: false }],
-  ])('the answer %j at a terminal gives %j', async (typed, expected) => {
-    const [a] = await pair([OLD, NEW], [OLD])
-    expect(await useAtTerminal(a, typed)).toEqual(expected)
+    ['a new given key replaces the saved one', [], [[OLD], [NEW]], [NEW]],
+    ['the replacement lasts', [], [[OLD], [NEW], []], [NEW]],
+    ['a new given key replaces a rotated one', rotation, [[OLD], [THIRD]], [THIRD]],
+    [
+      'a new order of the given keys applies',
+      [],
+      [
+        [OLD, NEW],
+        [NEW, OLD],
+      ],
+      [NEW, OLD],
+    ],
+    ['a key that is no longer given is dropped', [], [[NEW, OLD], [NEW]], [NEW]],
+    ['an unchanged setting does not undo a rotation', rotation, [[OLD], [OLD]], [NEW]],
+    ['nor does it after a start without a key', rotation, [[OLD], [], [OLD]], [NEW]],
+    ['a setting does not cut short a rotation', [`add ${NEW}`], [[OLD], [NEW]], [OLD, NEW]],
+  ])('%s', async (_, commands, starts, keys) => {
+    expect((await restarted(commands, ...starts)).ids).toEqual(keys.map(shown))
   })
 
   test.each([
-    ['asks for JSON', { flags: ['-o', 'json'] }],
-    ['captures stdout', { flags: ['-o', 'table'], change: (io) => (io.stdout.isTTY = false) }],
-    ['redirects stderr', { change: (io) => (io.stderr.isTTY = false) }],
-    ['redirects stdin', { change: (io) => (io.stdin.isTTY = false) }],
-    ['runs in CI', { change: (io) => (io.environment.CI = 'true') }],
-  ])('a script at a terminal is not asked if it %s', async (_, options) => {
-    const [a] = await pair([OLD, NEW], [OLD])
-    const expected = { exitCode: 0, isAsked: false, isChanged: true }
-    expect(await useAtTerminal(a, 'n\n', options)).toEqual(expected)
+    [[], '--key has changed, so its gossip keys'],
+    [[`use ${NEW}`], 'To finish a rotation'],
+  ])('a changed setting after the commands %j logs "%s"', async (commands, text) => {
+    expect((await restarted(commands, [OLD], [NEW])).log).toContain(text)
+  })
+
+  test('the first line of the log names the directory', async () => {
+    const data = disk()
+    const { stop } = await started(data, { HEARSAY_UNKNOWN: '1' })
+    expect((await stop()).split('\n')[0]).toContain(data[1])
   })
 })
 

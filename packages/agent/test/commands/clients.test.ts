@@ -2,7 +2,6 @@ import { createServer, type RequestListener } from 'node:http'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
-import { apiOf } from '../fakes/api.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 import { listening } from './listening.ts'
@@ -176,17 +175,6 @@ describe('hearsay leave', () => {
 })
 
 describe('hearsay keys', () => {
-  test('changes a key without a check at an agent up to 0.12, which refuses `?members`', async () => {
-    const { answer, list } = apiOf({ list: new FakeMemberlist([], [new Uint8Array(16)]) })
-    const { at } = await strangerAt((incoming, outgoing) => {
-      incoming.url = incoming.url.replace('?members', '?unknown')
-      answer(incoming, outgoing)
-    })
-    const ran = await run(['keys', 'use', 'AQEBAQEBAQEBAQEBAQEBAQ==', '--http', at])
-    expect(ran.exitCode).toBe(0)
-    expect(list.keyring?.keys[0]).toEqual(new Uint8Array(16).fill(1))
-  })
-
   test('rotates the gossip key with add, use and remove', async () => {
     const { ask, askOnTerminal, list } = await listening({
       list: new FakeMemberlist([], [new Uint8Array(16)]),

@@ -40,8 +40,8 @@ describe('Before it changes a gossip key, the command', () => {
     ['remove', OLD, [newId, oldId], ['b', 'c'], 'b, c, which still encrypt with'],
   ])('names only the members that `%s %s` cuts off', async (verb, key, own, names, text) => {
     const others = Object.fromEntries(names.map((name) => [name, [oldId]]))
-    const { stderr } = await keys([verb, key], { own, others: { a: [newId, oldId], ...others } })
-    expect(stderr).toContain(`off from ${text}`)
+    const { failure } = await keys([verb, key], { own, others: { a: [newId, oldId], ...others } })
+    expect(failure.message).toContain(`off from ${text}`)
   })
 
   test.each([
@@ -53,20 +53,18 @@ describe('Before it changes a gossip key, the command', () => {
     expect(await keys(words, { own, others: { b } })).toMatchObject({ exitCode: 0, stderr: '' })
   })
 
-  test('warns of the id of a given key that the saved keys override, which the agent accepts', async () => {
-    const { stderr } = await keys(['use', newId], { more: { unused: newId } })
-    expect(stderr).toContain('off from b, which lacks the key')
+  test('checks the id of a given key that the saved keys override, which the agent accepts', async () => {
+    const { failure } = await keys(['use', newId], { more: { unused: newId } })
+    expect(failure.message).toContain('off from b, which lacks the key')
   })
 
   test.each([
-    ['remove', ['c'], /^Warning: c is down/],
-    ['remove', ['c', 'd'], /^Warning: c, d are down/],
-    ['use', ['c'], /^$/],
-  ])('`keys %s` with %j down prints %s, and asks nothing', async (verb, down, text) => {
-    const io = fakeProcessIo({ stdin: 'n\n', terminal: { columns: 100, rows: 30 } })
-    io.stdin.isTTY = true
-    io.stderr.isTTY = true
-    const given = { own: [newId, oldId], others: { b: [newId, oldId] }, more: { down }, io }
+    ['remove', { down: ['c'] }, /^Warning: c is down/],
+    ['use', { down: ['c', 'd'] }, /^Warning: c, d are down/],
+    ['use', { unasked: ['c', 'd'] }, /^Warning: c, d could not be asked.* lacks/],
+    ['remove', { unasked: ['c'] }, /^Warning: c could not be asked.* still encrypts/],
+  ])('`keys %s` with %j prints %s, and goes on', async (verb, more, text) => {
+    const given = { own: [newId, oldId], others: { b: [newId, oldId] }, more }
     expect(await keys([verb, oldId], given)).toMatchObject({
       exitCode: 0,
       stderr: expect.stringMatching(text),
@@ -80,21 +78,12 @@ describe('Before it changes a gossip key, the command', () => {
     expect((await keys(words)).methods).toEqual(['POST'])
   })
 
-  test.each([
-    ['goes on if an agent of 0.12 refuses the check', 'ERR_QUERY', ['GET', 'POST']],
-    ['stops if the check fails for another reason', 'ERR_CLOSED', ['GET']],
-  ])('%s', async (_, refusal, methods) => {
-    expect((await keys(['use', NEW], { refusal })).methods).toEqual(methods)
+  test('stops if the check fails', async () => {
+    expect((await keys(['use', NEW], { refusal: 'ERR_CLOSED' })).methods).toEqual(['GET'])
   })
 
-  test.each([
-    [' YES\n', ['GET', 'POST']],
-    ['not yet\n', ['GET']],
-    ['', ['GET']],
-  ])('reads the answer %j at a terminal, and calls %j', async (stdin, methods) => {
-    const io = fakeProcessIo({ stdin, terminal: { columns: 100, rows: 30 } })
-    io.stdin.isTTY = true
-    io.stderr.isTTY = true
-    expect((await keys(['use', NEW], { io })).methods).toEqual(methods)
+  test('is not forced by HEARSAY_FORCE, which `hearsay sim` reads', async () => {
+    const io = fakeProcessIo({ environment: { HEARSAY_FORCE: 'true' } })
+    expect((await keys(['use', NEW], { io })).methods).toEqual(['GET'])
   })
 })

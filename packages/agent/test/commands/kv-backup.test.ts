@@ -36,12 +36,11 @@ function exportOf(...entries) {
   return [headerLine(), partOf(full).lines, lastLine(full.length)].join('')
 }
 
-/** Records the calls on their way to an agent. An older one lacks the routes for batches. */
-async function through({ answer }, { isOlder = false, onCall = () => {}, variables = {} } = {}) {
+/** Records the calls on their way to an agent. */
+async function through({ answer }, { onCall = () => {}, variables = {} } = {}) {
   const calls = []
   const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, (incoming, outgoing) => {
     calls.push(incoming.url)
-    if (isOlder) incoming.url = incoming.url.replace(/^\/v1\/(ex|im)port/, '/unknown')
     if (onCall(calls) !== 'hold') answer(incoming, outgoing)
   })
   onTestFinished(() => server[Symbol.asyncDispose]())
@@ -52,38 +51,29 @@ async function through({ answer }, { isOlder = false, onCall = () => {}, variabl
 
 const numbered = (count) => Array.from({ length: count }, (_, n) => `k${n}`)
 
-test.each([
-  ['this release', false],
-  ['an earlier release', true],
-])(
-  'Export and import preserve every key, value and expiry time when the agents run %s',
-  { tags: 'slow' },
-  async (_, isOlder) => {
-    const keys = [
-      '.env',
-      '.',
-      '..',
-      'a/../b',
-      '/',
-      '中'.repeat(170),
-      'x'.repeat(512),
-      'a\n\0?#%2e+ ',
-      '\ufeff😀',
-    ]
-    const [from, to] = [await agentWith(keys), await agentWith(['.env'])]
-    await from.store.put('empty', Buffer.alloc(0))
-    await from.store.put('large', Buffer.alloc(600_000, 0xfe), { ttlMs: 3_600_000 })
-    await from.store.put('.', Buffer.from([0, 255]), { ttlMs: 3_600_000 })
-    expect(
-      JSON.parse((await (await through(from, { isOlder })).ask(['kv', 'export', from.file])).stdout)
-        .keys,
-    ).toBe(11)
-    expect(
-      (await (await through(to, { isOlder })).ask(['kv', 'import', from.file])).failure,
-    ).toBeUndefined()
-    expect(contents(to)).toEqual(contents(from))
-  },
-)
+test('Export and import preserve every key, value and expiry time', { tags: 'slow' }, async () => {
+  const keys = [
+    '.env',
+    '.',
+    '..',
+    'a/../b',
+    '/',
+    '中'.repeat(170),
+    'x'.repeat(512),
+    'a\n\0?#%2e+ ',
+    '\ufeff😀',
+  ]
+  const [from, to] = [await agentWith(keys), await agentWith(['.env'])]
+  await from.store.put('empty', Buffer.alloc(0))
+  await from.store.put('large', Buffer.alloc(600_000, 0xfe), { ttlMs: 3_600_000 })
+  await from.store.put('..', Buffer.alloc(900_000, 1), { ttlMs: 3_600_000 })
+  await from.store.put('.', Buffer.from([0, 255]), { ttlMs: 3_600_000 })
+  expect(
+    JSON.parse((await (await through(from)).ask(['kv', 'export', from.file])).stdout).keys,
+  ).toBe(11)
+  expect((await (await through(to)).ask(['kv', 'import', from.file])).failure).toBeUndefined()
+  expect(contents(to)).toEqual(contents(from))
+})
 
 test('Export and import move thousands of keys in a few requests, and --prefix applies to every page', {
   tags: 'slow',
@@ -248,23 +238,21 @@ test('POST /v1/import reports a key that is not UTF-8 as invalid, also while an 
   expect(answer).toMatchObject({ keys: 0, failure: { code: 'ERR_KV_KEY' } })
 })
 
-test.each([false, true])(
-  'Import does not write a line that changed in the file after it was validated (the agent runs an older release: %s)',
-  { tags: 'slow' },
-  async (isOlder) => {
-    const agent = await agentWith()
-    // Long enough that its end is read after the first call.
-    const text = exportOf(...numbered(60).map((key) => ({ key, value: Buffer.alloc(50_000) })))
-    writeFileSync(agent.file, text)
-    const onCall = ({ length }) => {
-      if (length === 1) writeFileSync(agent.file, text.replace('"k59"', '"k95"'), { flag: 'r+' })
-    }
-    const { ask } = await through(agent, { isOlder, onCall })
-    const { failure } = await ask(['kv', 'import', agent.file])
-    expect(failure.message).toContain(`stopped after ${agent.store.stats().keys} keys`)
-    expect(agent.store.get('k95')).toBeUndefined()
-  },
-)
+test('Import does not write a line that changed in the file after it was validated', {
+  tags: 'slow',
+}, async () => {
+  const agent = await agentWith()
+  // Long enough that its end is read after the first call.
+  const text = exportOf(...numbered(60).map((key) => ({ key, value: Buffer.alloc(50_000) })))
+  writeFileSync(agent.file, text)
+  const onCall = ({ length }) => {
+    if (length === 1) writeFileSync(agent.file, text.replace('"k59"', '"k95"'), { flag: 'r+' })
+  }
+  const { ask } = await through(agent, { onCall })
+  const { failure } = await ask(['kv', 'import', agent.file])
+  expect(failure.message).toContain(`stopped after ${agent.store.stats().keys} keys`)
+  expect(agent.store.get('k95')).toBeUndefined()
+})
 
 test('Import reads a UTF-16 file from PowerShell, and skips expired keys', async () => {
   const { ask, file, store } = await agentWith(['old'])
@@ -296,23 +284,20 @@ test('A failed export leaves the previous file as it was', async () => {
   expect([readdirSync(dirname(file)), readFileSync(file, 'utf8')]).toEqual([['keys'], 'previous'])
 })
 
-test.each([false, true])(
-  'Export refuses to overwrite a backup without --allow-incomplete if the agent has not reached any other member (the agent runs an older release: %s)',
-  async (isOlder) => {
-    const source = await agentWith()
-    source.agent.readiness.isSeeking = true
-    source.agent.readiness.firstCopy.begin(0)
-    const { ask } = await through(source, { isOlder })
-    writeFileSync(source.file, 'previous')
-    const { exitCode, failure } = await ask(['kv', 'export', source.file])
-    expect([exitCode, readFileSync(source.file, 'utf8')]).toEqual([1, 'previous'])
-    expect(failure.hint).toContain('--allow-incomplete')
-    expect(await ask(['kv', 'export'])).toMatchObject({ exitCode: 1, stdout: '' })
-    const { stderr } = await ask(['kv', 'export', source.file, '--allow-incomplete'])
-    expect(stderr).toContain('may lack keys')
-    expect(readFileSync(source.file, 'utf8')).toBe(exportOf())
-  },
-)
+test('Export refuses to overwrite a backup without --allow-incomplete if the agent has not reached any other member', async () => {
+  const source = await agentWith()
+  source.agent.readiness.isSeeking = true
+  source.agent.readiness.firstCopy.begin(0)
+  const { ask } = await through(source)
+  writeFileSync(source.file, 'previous')
+  const { exitCode, failure } = await ask(['kv', 'export', source.file])
+  expect([exitCode, readFileSync(source.file, 'utf8')]).toEqual([1, 'previous'])
+  expect(failure.hint).toContain('--allow-incomplete')
+  expect(await ask(['kv', 'export'])).toMatchObject({ exitCode: 1, stdout: '' })
+  const { stderr } = await ask(['kv', 'export', source.file, '--allow-incomplete'])
+  expect(stderr).toContain('may lack keys')
+  expect(readFileSync(source.file, 'utf8')).toBe(exportOf())
+})
 
 test('An export to a terminal prints nothing but the data', async () => {
   const values = [{ name: 'label', value: 'shop', source: 'flag', label: '--label' }]
@@ -337,12 +322,23 @@ test('Import accepts a backup that was captured from a terminal and contains pro
   expect(store.stats().keys).toBe(2)
 })
 
-test('An import with an empty prefix prints a warning and writes every key', async () => {
+test('An import with an empty prefix is refused, and writes no key', async () => {
   const { ask, file, store } = await agentWith()
   writeFileSync(file, exportOf({ key: 'a' }, { key: 'b' }))
-  expect((await ask(['kv', 'import', file, '--prefix', ''])).stderr).toContain('--prefix is empty')
-  expect(store.stats().keys).toBe(2)
-  expect((await ask(['kv', 'import', file])).stderr).not.toContain('--prefix')
+  const { exitCode, failure } = await ask(['kv', 'import', file, '--prefix', ''])
+  expect([exitCode, store.stats().keys]).toEqual([2, 0])
+  expect(failure.hint).toContain('leave out --prefix')
+})
+
+test('An export without keys replaces a backup that has keys only with --allow-incomplete', async () => {
+  const { ask, file } = await agentWith()
+  const backup = exportOf({ key: 'a' })
+  writeFileSync(file, backup)
+  expect((await ask(['kv', 'export', file])).exitCode).toBe(1)
+  expect(readFileSync(file, 'utf8')).toBe(backup)
+  await ask(['kv', 'export', file, '--allow-incomplete'])
+  expect(readFileSync(file, 'utf8')).toBe(exportOf())
+  expect((await ask(['kv', 'export', file])).exitCode).toBe(0)
 })
 
 test('An import with --prefix writes only matching keys, and reports how many it skipped', async () => {
@@ -353,7 +349,7 @@ test('An import with --prefix writes only matching keys, and reports how many it
   expect([entries, stderr]).toEqual([['of other', 'value'], expect.stringContaining('"中/": 2.')])
 })
 
-test('Import ignores HEARSAY_PREFIX, as in earlier releases', async () => {
+test('Import ignores HEARSAY_PREFIX', async () => {
   const agent = await agentWith()
   writeFileSync(agent.file, exportOf({ key: 'a/1' }, { key: 'b/1' }))
   const { ask } = await through(agent, { variables: { HEARSAY_PREFIX: 'a/' } })
@@ -407,10 +403,8 @@ test.each([
   ['import', ['--prefix', 'expired'], false],
 ])('`kv %s` with %j warns that no key matches: %s', async (verb, flags, isWarned) => {
   const { ask, file } = await agentWith(['a'])
-  writeFileSync(
-    file,
-    exportOf({ key: 'a' }, { key: 'expired', expiresAt: '2020-01-01T00:00:00.000Z' }),
-  )
+  const expired = { key: 'expired', expiresAt: '2020-01-01T00:00:00.000Z' }
+  if (verb === 'import') writeFileSync(file, exportOf({ key: 'a' }, expired))
   const { exitCode, stderr } = await ask(['kv', verb, file, ...flags])
   expect([exitCode, stderr.includes('Warning: no key')]).toEqual([0, isWarned])
 })

@@ -86,10 +86,3 @@ test.each(['kv erase foo', 'map unset flags mode', 'limit unset logins 5', 'leas
     expect(stderr).toMatch(/^hearsay: unknown command '\w+'\n.*--help` lists \w+ commands.\n$/)
   },
 )
-
-test('a value that starts with @ is stored literally, and the CLI prints a hint about --file', async () => {
-  const { type } = await withKeys()
-  expect((await type('kv put a @package.json')).stderr).toContain('--file')
-  expect((await type('kv get a')).stdout).toBe('@package.json')
-  expect((await type('kv put a ann@example.com')).stderr).toBe('')
-})

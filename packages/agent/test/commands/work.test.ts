@@ -186,12 +186,13 @@ test('hearsay map del says so if the process has not recorded the delete', async
   expect((await ask(['map', 'del', 'flags', 'mode'])).failure.message).toContain('not recorded')
 })
 
-test('hearsay map set reports a number that is too large', async () => {
-  const { ask, inspector } = await listening()
+test('PUT /v1/maps reports a number that is too large', async () => {
+  const { call, inspector } = await listening()
   await using network = createTestNetwork()
   const cluster = await network.join()
   inspector.maps.ask = ({ map, key, value }) => cluster.map(map).set(key, value)
-  expect((await ask(['map', 'set', 'flags', 'mode', '1e999'])).failure).toMatchObject({
+  const answer = await call('PUT', '/v1/maps/flags/mode', { body: '1e999' })
+  expect(await answer.json()).toMatchObject({
     code: 'ERR_DATA',
     hint: expect.stringContaining('A number beyond 1.8e308'),
   })

@@ -7,14 +7,14 @@ function resolve(layers: Partial<Layers>) {
   return resolveFlags(agentFlags, { commandLine: {}, environment: {}, ...layers })
 }
 
-const file = (given: Record<string, string[]>) => ({ path: 'hearsay.json', given })
+const file = (given: Record<string, string[]>) => [{ path: 'hearsay.json', given }]
 
 describe('Flag resolution', () => {
   test('prefers the command line to the environment, and the environment to the configuration file', () => {
     const layers = {
       commandLine: { label: ['from the line'] },
       environment: { HEARSAY_LABEL: 'from outside', HEARSAY_NAME: 'from outside' },
-      file: file({ label: ['from the file'], name: ['from the file'], profile: ['wan'] }),
+      files: file({ label: ['from the file'], name: ['from the file'], profile: ['wan'] }),
     }
     const { values, origins } = resolve(layers)
     expect(values).toMatchObject({ label: 'from the line', name: 'from outside', profile: 'wan' })
@@ -27,21 +27,21 @@ describe('Flag resolution', () => {
   test.each(['join', 'set', 'meta', 'corsOrigin', 'advertise'])(
     'treats an empty %s in the file as not set',
     (key) => {
-      expect(resolve({ file: file({ [key]: [] }) })).toEqual(resolve({}))
+      expect(resolve({ files: file({ [key]: [] }) })).toEqual(resolve({}))
     },
   )
 
   test.each(['key', 'keyringFile', 'token', 'label', 'tlsCa', 'dataDir'])(
     'refuses an empty %s in the file, which would lift a protection',
     (key) => {
-      expect(() => resolve({ file: file({ [key]: [] }) })).toThrow(
+      expect(() => resolve({ files: file({ [key]: [] }) })).toThrow(
         'is empty; expected at least one',
       )
     },
   )
 
   test('joins nobody with HEARSAY_JOIN=[], even if the file has addresses', () => {
-    const layers = { environment: { HEARSAY_JOIN: '[]' }, file: file({ join: ['a'] }) }
+    const layers = { environment: { HEARSAY_JOIN: '[]' }, files: file({ join: ['a'] }) }
     expect(resolve(layers).values.join).toEqual([])
   })
 
@@ -67,7 +67,7 @@ describe('Flag resolution', () => {
 
   test('accepts true and false for a boolean flag in the environment and in the configuration file', () => {
     expect(resolve({ environment: { HEARSAY_INSECURE: 'true' } }).values.insecure).toBe(true)
-    expect(resolve({ file: file({ insecure: ['false'] }) }).values.insecure).toBe(false)
+    expect(resolve({ files: file({ insecure: ['false'] }) }).values.insecure).toBe(false)
     expect(resolve({ commandLine: { insecure: ['true'] } }).values.insecure).toBe(true)
   })
 
@@ -98,7 +98,7 @@ describe('The error for an invalid flag value', () => {
       'ERR_ADDRESS',
     ],
     [
-      { file: file({ profile: ['fast'] }) },
+      { files: file({ profile: ['fast'] }) },
       'hearsay.json: profile is "fast"; expected one of lan, wan, local',
       'ERR_CONFIG',
     ],
@@ -167,7 +167,7 @@ test.each([
     const { notes, values } = resolveFlags(agentFlags, {
       commandLine: at('flag', { set: ['suspicionMultiplier=6'] }),
       environment: at('variable', { HEARSAY_SET: 'gossipVerifyIncoming=false' }),
-      file: { path: 'a.json', given: at('file', { set: ['probeIntervalMs=900'] }) },
+      files: [{ path: 'a.json', given: at('file', { set: ['probeIntervalMs=900'] }) }],
     })
     expect(Object.keys(values.set)).toHaveLength(1)
     expect(notes.map((note) => note.split(' is ignored')[0])).toEqual(ignored)

@@ -26,7 +26,7 @@ test('the security log records neither a request that lists only key ids nor a r
 test('each change of the keyring is logged once, with ids in place of keys', () => {
   const [old, next] = [1, 2].map((byte) => Buffer.alloc(16, byte))
   const lines = []
-  const keys = openKeys({ key: [old] }, undefined, { info: (text) => lines.push(text) })
+  const keys = openKeys({ key: [old] }, { info: (text) => lines.push(text) })
   for (const isPrimary of [false, false, true]) keys.add(keyText(next), isPrimary)
   keys.remove(keyId(old))
   const [a, b] = [old, next].map(keyId)

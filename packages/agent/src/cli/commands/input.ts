@@ -1,12 +1,14 @@
 import { addAbortSignal, type Readable } from 'node:stream'
 import { decodeText, parseJsonInput, readInputFile, TextReader } from '@hearsay/input'
 import { limits } from '@hearsay/memberlist'
+import { checkJsonIsExact } from '../../configuration/as-typed.ts'
 import { CommandFailure, exitCodes, failureOf, reasonOf, usageFailure } from '../../failure.ts'
 import type { ProcessIo } from '../../output/streams.ts'
 
 /**
  * Returns the message from the operand. It reads stdin instead if the operand is `-`, or if the
- * operand is missing and stdin is not a terminal.
+ * operand is missing and something is piped in. A script whose variable is unset has no operand and
+ * an empty stdin, so an empty message must be explicit.
  */
 export async function readMessage(
   operand: string | undefined,
@@ -16,7 +18,12 @@ export async function readMessage(
 ): Promise<Uint8Array> {
   if (operand !== undefined && operand !== '-') return new TextEncoder().encode(operand)
   if (operand === undefined && stdin.isTTY === true) throw usageFailure(missing)
-  return readAll(stdin, maxBytes)
+  const bytes = await readAll(stdin, maxBytes)
+  if (operand === '-' || bytes.length > 0) return bytes
+  throw usageFailure(
+    missing,
+    'If it comes from a variable, check that the variable is set. For an empty one, give "".',
+  )
 }
 
 export async function readAll(
@@ -65,12 +72,16 @@ function tooLarge(source: string, maxBytes: number): CommandFailure {
  */
 export function readJson(text: string, isText: boolean, where = ''): unknown {
   if (isText) return text
+  const source = where || 'The data'
+  let data: unknown
   try {
-    return parseJsonInput(text, where || 'The data')
+    data = parseJsonInput(text, source)
   } catch (error) {
     if (!/^\s*["{[]/.test(text)) return text
     throw usageFailure(reasonOf(error), 'Correct it, or give --text to send it as plain text.')
   }
+  checkJsonIsExact(text, source)
+  return data
 }
 
 /**

@@ -5,6 +5,7 @@ import { readPort } from '../../configuration/address.ts'
 import { commonFlags } from '../../configuration/common-flags.ts'
 import { choice, repeated, single } from '../../configuration/flag.ts'
 import { readKey } from '../../configuration/key.ts'
+import { pathOperand } from '../../configuration/path.ts'
 import { exitCodes, usageFailure } from '../../failure.ts'
 import { bytesFromHex, captureInputs, type InspectInput, textInputs } from '../inspect/inputs.ts'
 import { inspect as inspectBytes } from '../inspect/inspect.ts'
@@ -78,7 +79,8 @@ async function* inputsOf({
       continue
     }
     const source = operand === '-' ? 'stdin' : operand
-    const content = operand === '-' ? await readAll(stdin, MAX_INPUT_BYTES) : readInput(operand)
+    const content =
+      operand === '-' ? await readAll(stdin, MAX_INPUT_BYTES) : readInput(pathOperand(operand))
     if (isCapture(content)) {
       const { inputs, notes } = captureInputs(content, source, defaults, onlyPort)
       for (const note of notes) output.narrate(note)

@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto'
-import { createReadStream, createWriteStream, statSync } from 'node:fs'
+import { createReadStream, createWriteStream, fstatSync, statSync } from 'node:fs'
 import { open, realpath, rename, rm } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { finished, pipeline } from 'node:stream/promises'
 import { byteSizeText } from '../../configuration/byte-size.ts'
 import { single, toggle } from '../../configuration/flag.ts'
+import { pathOperand } from '../../configuration/path.ts'
 import { copyRemedy } from '../../contract/copy-remedy.ts'
 import { decodeEntry, entryLines, headerLine, lastLine } from '../../contract/export-format.ts'
 import { CommandFailure, exitCodes, reasonOf, usageFailure } from '../../failure.ts'
@@ -26,7 +27,7 @@ const compressedName = /\.(t?gz|gzip|bz2|xz|zstd?|lz4|br|zip|7z)$/i
 
 export const kvExport = clientCommand({
   description:
-    'Saves every key with its value and expiry time, also from agents of earlier releases. Writes that happen during the export may be missing from it. A file is replaced only when the export is complete.',
+    'Saves every key with its value and expiry time. Writes that happen during the export may be missing from it. A file is replaced only when the export is complete.',
   operands: [{ form: '[file]', meaning: 'the file to write; omit it or use - for stdout' }],
   flags: {
     prefix: prefixFlag,
@@ -42,7 +43,7 @@ export const kvExport = clientCommand({
   ],
   run: async (invocation) => {
     const { client, operands, output, io, values } = invocation
-    const [file = '-'] = operands
+    const file = fileOperand(operands[0], io.stdout)
     // If the export goes to a terminal, print no messages. The terminal would mix stderr into the
     // data, as in `docker exec -it … > file`.
     const isQuiet = file === '-' && output.isTerminal
@@ -62,7 +63,7 @@ export const kvExport = clientCommand({
         refuse(`${printable(remedy)} To save what this one has, add --allow-incomplete.`)
       } else if (copyOf !== undefined) {
         lack = `may lack keys, because it runs alone on a copy of the data directory of ${printable(copyOf)}.`
-        if (!hasContent(file)) return
+        if (!hasKeys(file)) return
         refuse(
           `${copyRemedy.join} ${copyRemedy.stayAlone} To save what it has, name a new file or add --allow-incomplete.`,
         )
@@ -81,6 +82,7 @@ export const kvExport = clientCommand({
           yield* [header, part.lines].filter(({ length }) => length > 0)
           header = ''
         }
+        if (totals.keys === 0 && hasKeys(file) && !values.allowIncomplete) throw emptyExport(file)
         yield header + lastLine(totals.keys)
       }
       return file === '-' ? writeTo(io.stdout, lines()) : replaceFile(file, lines())
@@ -122,19 +124,23 @@ export const kvImport = clientCommand({
       'copy the keys from one cluster to another',
     ],
   ],
-  run: async ({ client, operands: [file = '-'], output, resolved, io, values }) => {
+  run: async ({ client, operands, output, resolved, io, values }) => {
     const { stdin, interrupted } = io
+    const file = fileOperand(operands[0], stdin)
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
     // Only the `--prefix` flag limits an import, not the environment or the configuration file. A
-    // script may have set `HEARSAY_PREFIX` for its exports. Earlier releases ignored that variable
-    // on import, so honouring it would make such a script restore only some of its keys.
+    // script may have set `HEARSAY_PREFIX` for its exports, and would then restore only some keys.
     const { source, label } = resolved.origins.prefix
     const prefix = source === 'flag' ? values.prefix : undefined
     if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)
-    if (prefix === '')
-      output.narrate('Warning: --prefix is empty, so every key in the file is imported.')
+    if (prefix === '') {
+      throw usageFailure(
+        '--prefix is empty, so every key in the file would be rolled back. Nothing was imported.',
+        'If the prefix comes from a variable, check that the variable is set. To import all keys, leave out --prefix.',
+      )
+    }
     const isWanted = (line: string): boolean => !prefix || decodeEntry(line).key.startsWith(prefix)
     let others = 0
     let isFile = false
@@ -194,13 +200,35 @@ async function writeTo(sink: Sink, lines: Lines): Promise<void> {
   }
 }
 
-/**
- * Returns whether the file exists and is not empty. An empty file, such as one from `mktemp`, is
- * safe to overwrite.
- */
-function hasContent(file: string): boolean {
+/** An empty file, such as one from `mktemp`, and an export without keys are safe to overwrite. */
+function hasKeys(file: string): boolean {
   const existing = file === '-' ? undefined : statSync(file, { throwIfNoEntry: false })
-  return existing?.isFile() === true && existing.size > 0
+  return (
+    existing?.isFile() === true && ![0, (headerLine() + lastLine(0)).length].includes(existing.size)
+  )
+}
+
+function emptyExport(file: string): CommandFailure {
+  return new CommandFailure(
+    exitCodes.failed,
+    'ERR_KV_EXPORT',
+    `The agent has no keys to export, so ${file} was kept.`,
+    'To restore the keys, import that file. To replace it with an empty export, add --allow-incomplete.',
+  )
+}
+
+/** Returns the operand's path, or `-` if it is another name of the stream, such as /dev/stdout. */
+function fileOperand(operand: string | undefined, stream: object): string {
+  if (operand === undefined || operand === '-') return '-'
+  const path = pathOperand(operand)
+  try {
+    const named = statSync(path, { bigint: true })
+    const own = fstatSync((stream as { fd: number }).fd, { bigint: true })
+    return named.dev === own.dev && named.ino === own.ino ? '-' : path
+  } catch {
+    // The file does not exist yet, or the command reports what is wrong when it opens the file.
+    return path
+  }
 }
 
 /**

@@ -2,6 +2,7 @@ import { kvLimits } from '@hearsay/kv'
 import { byteSizeText } from '../../configuration/byte-size.ts'
 import { readDuration } from '../../configuration/duration.ts'
 import { single, toggle, type Values, wholeNumber } from '../../configuration/flag.ts'
+import { readPath } from '../../configuration/path.ts'
 import { type KvWrittenJson, kvWrittenSchema } from '../../contract/kv-schemas.ts'
 import { usageFailure } from '../../failure.ts'
 import type { Output } from '../../output/output.ts'
@@ -25,7 +26,7 @@ const deleteFlags = {
 
 const putFlags = {
   ...deleteFlags,
-  file: single('FILE', 'read the value from this file', (text) => text),
+  file: single('FILE', 'read the value from this file', readPath),
   ttl: single('TIME', 'the key expires after this time', readDuration(1, kvLimits.ttlMs)),
   ifAbsent: toggle('only if the agent does not have the key'),
 }
@@ -75,12 +76,6 @@ export const kvPut = clientCommand({
       ),
     )
     printWritten(output, answer, `${byteSizeText(value.length)} written as version`)
-    // Consul and curl treat `@name` as a file to read, so warn users who may expect that.
-    if (/^@./.test(operand ?? '')) {
-      output.narrate(
-        "The value was written as it is, with its @. For a file's content, use --file.",
-      )
-    }
   },
 })
 
@@ -124,6 +119,13 @@ async function readValue(
     throw usageFailure('A value and --file are both given; use one of them.')
   }
   if (file !== undefined) return readFileBytes(file, kvLimits.valueBytes)
+  // Consul and curl take `@name` for a file, while etcdctl takes it for the value.
+  if (/^@./.test(operand ?? '')) {
+    throw usageFailure(
+      'A value that begins with @ may be meant as a file. Nothing was changed.',
+      `For a file's content, use --file. For the text itself, pipe it in: printf %s '@text' | hearsay kv put KEY`,
+    )
+  }
   const missing = 'There is no value. Give one after the key, use --file, or - for stdin.'
   return readMessage(operand, io, missing, kvLimits.valueBytes)
 }

@@ -1,6 +1,7 @@
 import { addAbortSignal } from 'node:stream'
 import { parseJsonInput } from '@hearsay/input'
 import { kvLimits } from '@hearsay/kv'
+import { checkJsonIsExact } from '../../configuration/as-typed.ts'
 import { readDuration } from '../../configuration/duration.ts'
 import { single } from '../../configuration/flag.ts'
 import {
@@ -116,11 +117,12 @@ function keyCall(
 function checkedJson(text: string): string {
   try {
     parseJsonInput(text, 'The value')
-    return text
   } catch (error) {
     const hint = `Nothing was changed. A text needs its quotes, which the shell must not remove: '"slow"'.`
     throw usageFailure((error as Error).message, hint, 'ERR_DATA')
   }
+  checkJsonIsExact(text, 'The value')
+  return text
 }
 
 function shortJson(value: unknown): string {

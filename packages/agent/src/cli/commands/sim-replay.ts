@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import * as simulator from '@hearsay/simulator'
 import { single } from '../../configuration/flag.ts'
+import { readPath } from '../../configuration/path.ts'
 import { exitCodes, usageFailure } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
 import { ProgressLine } from '../../output/progress.ts'
@@ -16,7 +17,7 @@ const flags = {
   shrink: single(
     'FILE.json',
     'make a failing run as small as possible, and write its scenario to this file',
-    (text) => text,
+    readPath,
   ),
 }
 

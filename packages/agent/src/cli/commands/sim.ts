@@ -1,6 +1,7 @@
 import { durationText } from '@hearsay/input/duration'
 import { namedScenarios } from '@hearsay/simulator'
 import { commonFlags } from '../../configuration/common-flags.ts'
+import { pathOperand } from '../../configuration/path.ts'
 import { type ExitCode, exitCodes } from '../../failure.ts'
 import { ProgressLine } from '../../output/progress.ts'
 import { repeatable } from '../sim/command-line.ts'
@@ -23,7 +24,7 @@ export const sim = command({
   ],
   run: async ({ values, resolved, operands, output, io }): Promise<ExitCode> => {
     const { stderr, interrupted } = io
-    const plan = planOf(values, operands)
+    const plan = planOf(values, operands.map(pathOperand))
     const workers = fittingWorkers(plan, values.workers, values.force)
     if (values.report !== undefined) checkWritable('--report', values.report)
     const [seed = 0] = plan.seeds

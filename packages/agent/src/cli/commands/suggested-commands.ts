@@ -20,9 +20,9 @@ export function withClientFlags(
     if (!command.startsWith('hearsay ')) return command
     const namesAgent = /^hearsay (doctor|keys|kv) .*--http /.test(command)
     const address = isNamed && !namesAgent ? ` --http ${shellQuote(agent)}` : ''
-    const file = config ? ` --config ${shellQuote(config)}` : ''
+    const files = config.map((path) => ` --config ${shellQuote(path)}`).join('')
     // Insert the flags before any `--`, because words after it are parsed as operands.
-    return command.replace(/^hearsay \w+(?= -- )|$/, (start) => start + address + file)
+    return command.replace(/^hearsay \w+(?= -- )|$/, (start) => start + address + files)
   }
   const completed = (verdicts: ViewJson['verdicts'] = []) =>
     verdicts.map((verdict) => ({

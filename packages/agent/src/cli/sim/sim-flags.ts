@@ -12,6 +12,7 @@ import {
   toggle,
   wholeNumber,
 } from '../../configuration/flag.ts'
+import { readPath } from '../../configuration/path.ts'
 import { Refusal } from '../../configuration/refusal.ts'
 import { profileNames, readSettings } from '../../configuration/settings.ts'
 
@@ -42,7 +43,7 @@ export const scenarioFlags = {
   scenario: defaulted(
     'NAME|FILE',
     'the scenario: a name from `hearsay sim list`, or a JSON file',
-    (text) => text,
+    readPath,
     'crash',
     { choices: [...namedScenarios.map(({ name }) => name), SWARM] },
   ),
@@ -88,15 +89,11 @@ export const simFlags = {
   compare: repeated(
     'FILE FILE…',
     'compare files, each with a scenario or with settings for a built-in scenario',
-    (text) => text,
+    readPath,
     // Do not split at spaces, because a file name may contain them.
     { partsOf: (text) => text.split(/[,;]/).flatMap((path) => path.trim() || []) },
   ),
-  report: single(
-    'FILE.html',
-    'write a report as a single HTML file that works offline',
-    (text) => text,
-  ),
+  report: single('FILE.html', 'write a report as a single HTML file that works offline', readPath),
   workers: single('N', 'the number of parallel runs', wholeNumber(1, 256), {
     defaultText: `one for each processor, ${availableParallelism()} here, as far as memory allows`,
   }),

@@ -99,7 +99,7 @@ function pause(durationMs: number): Promise<void> {
 function textOf({ address, kind }: Mismatch): string {
   const remedy =
     kind === 'key'
-      ? "If this agent has saved a key in a data directory or keyring file, a restart keeps it: replace it with `hearsay keys add`, `keys use` and `keys remove`. Otherwise restart this agent with that member's key."
+      ? "Restart this agent with that member's key, or switch to it with `hearsay keys add`, `keys use` and `keys remove`."
       : "Restart this agent with that member's label, or without one if it has none."
   return (
     `The member at ${address} does not share this agent's gossip ${kind}, so this agent cannot join it or copy its data. ${remedy} ` +

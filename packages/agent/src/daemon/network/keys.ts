@@ -1,54 +1,57 @@
-import { decodeText, parseJsonInput } from '@hearsay/input'
 import { Keyring } from '@hearsay/memberlist'
-import { z } from 'zod'
 import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
 import { keyId, keyText, readKey } from '../../configuration/key.ts'
-import { readGiven, readOr } from '../../configuration/refusal.ts'
+import { readOr } from '../../configuration/refusal.ts'
 import { HttpProblem } from '../../contract/problem.ts'
 import type { KeysJson } from '../../contract/schemas.ts'
-import { asUsage, reasonOf, usageFailure } from '../../failure.ts'
-import { readIfThere, writePrivately } from '../disk/private-file.ts'
+import { reasonOf } from '../../failure.ts'
+import { startingKeys, writeKeyringFile } from '../disk/saved-keys.ts'
 import type { Log } from '../logging/log.ts'
 import { rateLimited } from '../logging/rate-limited.ts'
 
-/**
- * Loads the gossip keys at startup. An existing keyring file overrides the flags, because it
- * reflects the latest rotation. Later changes are written back to that file.
- */
-export function openKeys(
-  { key, keyringFile }: AgentConfiguration,
-  dataPath: string | undefined,
-  log: Log,
-): Keys {
-  const path = keyringFile ?? dataPath
-  const saved = readSavedKeys(keyringFile, dataPath)
-  const ignored = key.map(keyId).filter((id) => saved?.every((each) => keyId(each) !== id))
-  const unused = saved && overriddenKey(key, saved)
-  if (unused !== undefined && ignored.length > 0) {
-    log.warn(
-      `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. If this agent was down during a rotation, run \`hearsay keys use ${keyId(unused)}\`. If the saved keys are the newer ones, update --key or HEARSAY_KEY.`,
-    )
-  } else if (saved !== undefined && key.length > 0) {
-    log.info(`Using the gossip keys in ${path}. --key applies only if that file does not exist.`)
-  }
-  const initial = saved ?? key
+export { readKeyringFile, writeKeyringFile } from '../disk/saved-keys.ts'
+
+/** Loads the gossip keys at startup. Later changes are saved, if the agent has a file for them. */
+export function openKeys(configuration: AgentConfiguration, log: Log): Keys {
+  const { key: given, keySetting } = configuration
+  const { keys: initial, saved, path, recordGiven } = startingKeys(configuration)
   if (initial.length === 0) return new Keys(undefined, () => {})
-  const logChange = changeLogger(initial, log)
-  const save = (keys: readonly Uint8Array[]) => {
-    logChange(keys)
+  const unused = overriddenKey(given, initial)
+  if (unused !== undefined && !initial.map(keyId).includes(keyId(unused))) {
+    log.warn(
+      `The given key ${keyId(unused)} is not used, because the keys saved in ${path} override ${keySetting}. If this agent was down during a rotation, run \`hearsay keys use ${keyId(unused)}\`. If the saved keys are the newer ones, update ${keySetting}.`,
+    )
+  } else if (saved !== undefined && given.length > 0 && idsOf(saved) !== idsOf(given)) {
+    log.warn(
+      initial === saved
+        ? `The agent uses the gossip keys [${idsOf(saved)}] in ${path}, although ${keySetting} has [${idsOf(given)}]. To finish a rotation, run \`hearsay keys use\` and \`hearsay keys remove\`.`
+        : `${keySetting} has changed, so its gossip keys [${idsOf(given)}] replace the keys [${idsOf(saved)}] in ${path}.`,
+    )
+  }
+  const write = (keys: readonly Uint8Array[]): void => {
     if (path !== undefined) writeKeyringFile(path, keys)
+    // The record comes second. After a crash in between, the next start replaces the keys again.
+    recordGiven()
   }
-  if (saved === undefined) {
-    try {
-      save(initial)
-    } catch (error) {
-      log.warn(
-        { error: String(error) },
-        'The gossip keys could not be saved, so the next start uses --key again.',
-      )
-    }
+  try {
+    if (initial === saved) recordGiven()
+    else write(initial)
+  } catch (error) {
+    log.warn({ error: String(error) }, 'The gossip keys could not be saved.')
   }
-  return new Keys(new Keyring(initial), save, unused)
+  const logChange = changeLogger(initial, log)
+  const save = (keys: readonly Uint8Array[]): void => {
+    logChange(keys)
+    write(keys)
+  }
+  const keys = new Keys(new Keyring(initial), save, unused)
+  keys.path = path
+  if (path === undefined) keys.restartsWith = { setting: keySetting, ids: given.map(keyId) }
+  return keys
+}
+
+function idsOf(keys: readonly Uint8Array[]): string {
+  return keys.map(keyId).join(', ')
 }
 
 /**
@@ -71,31 +74,13 @@ function overriddenKey(
  */
 function changeLogger(initial: readonly Uint8Array[], log: Log): Keys['save'] {
   const write = rateLimited((text) => log.info(text))
-  let before = initial.map(keyId).join(', ')
+  let before = idsOf(initial)
   return (keys) => {
-    const ids = keys.map(keyId).join(', ')
+    const ids = idsOf(keys)
     if (ids === before) return
     write(`The keyring changed from [${before}] to [${ids}]. The first key encrypts.`)
     before = ids
   }
-}
-
-/**
- * Reads the saved gossip keys, if there are any. It changes nothing on disk, so `agent --check` can
- * use it too.
- */
-export function readSavedKeys(
-  keyringFile: string | undefined,
-  dataPath: string | undefined,
-): readonly Uint8Array[] | undefined {
-  const path = keyringFile ?? dataPath
-  const saved = path === undefined ? undefined : readKeyringFile(path)
-  if (keyringFile !== undefined && saved === undefined) {
-    throw usageFailure(
-      `The file of --keyring-file, ${keyringFile}, does not exist; expected a JSON list of keys, ["base64…", …].`,
-    )
-  }
-  return saved
 }
 
 /**
@@ -105,6 +90,9 @@ export function readSavedKeys(
 export class Keys {
   readonly keyring: Keyring | undefined
   readonly save: (keys: readonly Uint8Array[]) => void
+  /** The file in which the keys are saved, if there is one. */
+  path: string | undefined
+  restartsWith: KeysJson['restartsWith']
   /** A given key that the saved keys override. Until it is used or removed, `use` takes its id. */
   private unused: Uint8Array | undefined
 
@@ -133,6 +121,7 @@ export class Keys {
         primary: index === 0,
         ...(reveal && { key: keyText(key) }),
       })),
+      restartsWith: this.restartsWith,
     }
   }
 
@@ -210,25 +199,4 @@ const listed = 'GET /v1/keys (hearsay keys list) lists the ids of all keys.'
 
 function unknown(detail: string): HttpProblem {
   return new HttpProblem('ERR_KEY', detail, { status: 404, hint: listed })
-}
-
-const schema = z.array(z.string()).min(1).max(1_024)
-
-/**
- * Reads a keyring file in the format of Serf and Consul: a JSON array of base64 keys, with the
- * primary key first. Returns undefined if the file does not exist.
- */
-export function readKeyringFile(path: string): readonly Uint8Array[] | undefined {
-  const bytes = readIfThere(path)
-  if (bytes === undefined) return undefined
-  const parsed = asUsage(() => parseJsonInput(decodeText(bytes, path), path))
-  const list = schema.safeParse(parsed)
-  if (!list.success) {
-    throw usageFailure(`${path} is not a JSON list of at least one key; it must be ["base64…", …].`)
-  }
-  return list.data.map((each, index) => readGiven(`${path}: key ${index + 1}`, () => readKey(each)))
-}
-
-export function writeKeyringFile(path: string, keys: readonly Uint8Array[]): void {
-  writePrivately(path, `${JSON.stringify(keys.map(keyText), null, 2)}\n`)
 }

@@ -1,3 +1,4 @@
+import { isVisitor } from 'hearsay/internal'
 import { addressText } from '../../../configuration/address.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
 import {
@@ -46,7 +47,14 @@ export function operatorRoutes(
         if (!query.members) return agent.keys.list(query.reveal)
         const members = await agent.diagnosis.keysOfMembers()
         const down = agent.diagnosis.downMembers()
-        return { ...agent.keys.list(query.reveal), members, down, unused: agent.keys.unusedId }
+        const reported = new Set(members.map(({ name }) => name))
+        const unasked = list.members
+          .flatMap(({ local, name }) =>
+            local || reported.has(name) || isVisitor(name) ? [] : name,
+          )
+          .sort()
+        const unused = agent.keys.unusedId
+        return { ...agent.keys.list(query.reveal), members, unasked, down, unused }
       },
     }),
     route({
@@ -58,13 +66,14 @@ export function operatorRoutes(
         const before = agent.keys.list(false).keys
         const { unusedId } = agent.keys
         agent.keys.add(json.key, json.primary ?? false)
-        const { keys } = agent.keys.list(false)
-        if (before.some(({ id }) => id === keys[0].id)) return { keys }
+        const after = agent.keys.list(false)
+        const { keys } = after
+        if (before.some(({ id }) => id === keys[0].id)) return after
         // A lone agent that switches to its given key follows doctor's advice, and loses nobody.
-        if (keys[0].id === unusedId && list.members.length === 1) return { keys }
+        if (keys[0].id === unusedId && list.members.length === 1) return after
         const warning = `Key ${keys[0].id} had not been added here, and now encrypts. This agent is cut off from every member that lacks it. Run \`hearsay keys add\` on those, or go back with \`hearsay keys use ${before[0].id}\`.`
         logCutOff(warning)
-        return { keys, warning }
+        return { ...after, warning }
       },
     }),
     route({
