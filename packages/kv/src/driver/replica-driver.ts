@@ -128,6 +128,13 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
   }
 
+  /** Gives up on the keys of a member that went away. Returns whether they were awaited. */
+  forget(member: string): boolean {
+    const wasAwaited = this.replica.sources.dismiss(member)
+    if (wasAwaited) this.replica.state.markUnsaved()
+    return wasAwaited
+  }
+
   heard(member: string, message: Uint8Array): void {
     this.replica.message(this.instant(), member, message)
   }
@@ -256,6 +263,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     for (const cancel of this.timers) cancel()
     this.timers.clear()
     for (const member of this.handovers.keys()) this.endHandover(member, false)
+    this.replica.saveCopy()
     await this.saver.close()
   }
 }

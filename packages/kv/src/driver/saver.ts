@@ -71,6 +71,10 @@ export class Saver<Batch> {
     this.replica = replica
   }
 
+  get hasDisk(): boolean {
+    return this.storage !== undefined
+  }
+
   soon(): void {
     if (this.isDue) return
     this.isDue = true

@@ -10,10 +10,11 @@ import { Buffer } from 'node:buffer'
 import { ByteWriter } from '@hearsay/memberlist/wire'
 import { kvLimits } from '../limits.ts'
 import { encodeMessage, type KvMessage } from '../wire/message.ts'
+import type { UnfinishedCopy } from '../wire/unfinished-copy.ts'
 import { encodeRecord } from '../wire/write.ts'
 import type { ReplicaCore } from './core.ts'
 import type { SendToken } from './effects.ts'
-import { encodeHistory, encodeTime } from './meta.ts'
+import { encodeCopy, encodeHistory, encodeTime, type MetaRecord } from './meta.ts'
 import type { OwnWrite } from './own-writes.ts'
 import type { UnsavedChanges } from './state.ts'
 
@@ -36,11 +37,13 @@ export interface ReplicaBatch extends UnsavedChanges {
    * Whether the replica's history (its record of all received writes) is stored with this batch.
    */
   readonly hasHistory: boolean
+  /** The state of the first copy, if it has changed. */
+  readonly copy: UnfinishedCopy | undefined
 }
 
 export interface EncodedBatch {
   readonly entries: readonly { readonly key: Uint8Array; readonly record: Uint8Array | undefined }[]
-  readonly meta: readonly (readonly [name: string, record: Uint8Array])[]
+  readonly meta: readonly MetaRecord[]
 }
 
 interface WaitingMessage {
@@ -91,7 +94,14 @@ export class Batches {
   /** Moves all unsaved changes into a new batch. */
   take(): ReplicaBatch {
     const { entries, written } = this.core.state.takeUnsaved()
-    const batch = { entries, written, bytes: bytesOf(entries), hasHistory: this.takeHistory() }
+    const copy = this.core.sources.takeUnsaved()
+    const batch = {
+      entries,
+      written,
+      bytes: bytesOf(entries),
+      hasHistory: this.takeHistory(),
+      copy,
+    }
     this.hasUnsaved = false
     this.refusedBytes = undefined
     this.lastTaken++
@@ -99,16 +109,18 @@ export class Batches {
     return batch
   }
 
-  encode({ entries, bytes, hasHistory }: ReplicaBatch): EncodedBatch {
+  encode({ entries, bytes, hasHistory, copy }: ReplicaBatch): EncodedBatch {
     const { discardedUntil, history } = this.core.state
-    const time = encodeTime(discardedUntil)
+    const meta = [encodeTime(discardedUntil)]
+    if (hasHistory) meta.push(encodeHistory(history))
+    if (copy !== undefined) meta.push(encodeCopy(copy))
     const writer = new ByteWriter(bytes + 64 * entries.size)
     return {
       entries: [...entries].map(([key, write]) => ({
         key: Buffer.from(key),
         record: write === undefined ? undefined : encodeRecord(write, writer),
       })),
-      meta: hasHistory ? [time, encodeHistory(history)] : [time],
+      meta,
     }
   }
 
@@ -132,6 +144,7 @@ export class Batches {
     // The waiting messages may list writes that are about to be undone.
     for (const { token } of this.messages.splice(0)) this.core.dropMessage(token)
     if (batches.some(({ hasHistory }) => hasHistory)) state.history.markUrgent()
+    if (batches.some(({ copy }) => copy !== undefined)) this.core.sources.markUnsaved()
     const undone = state.rollBack(batches, time)
     this.refusedBytes = bytesOf(state.unsavedEntries)
     this.changed()

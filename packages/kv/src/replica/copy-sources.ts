@@ -1,5 +1,7 @@
+import type { UnfinishedCopy } from '../wire/unfinished-copy.ts'
 import type { ReplicaHistory } from './history.ts'
 import { type CopyReport, InheritedCopy, vouchesFor } from './inherited-copy.ts'
+import { fromStored, type Offer, toStored } from './offer.ts'
 import type { Peers, ReplicaPeer } from './peers.ts'
 import type { ReplicaState } from './state.ts'
 import type { Write } from './write.ts'
@@ -15,21 +17,6 @@ interface CopiedMember {
   readonly name: string
   readonly firstMs: number
   readonly lastMs: number
-}
-
-/** What a peer has shown of its entries, before we had copied them all. */
-interface Offer {
-  readonly receivedAt: number
-  /** The id of the peer's process. */
-  readonly originId: string
-  /** The writes that the peer had received. */
-  readonly history: ReplicaHistory | undefined
-  /** The peer's checksums of the leaves in which it has entries that we have not fetched. */
-  readonly leaves: Map<number, number>
-  /** Whether some of those leaves were empty here before the copy, as they are at a new member. */
-  readonly hadEmptyLeaves: boolean
-  /** For each leaf, one key whose large value the peer has announced but not sent. */
-  readonly announced: Map<number, string>
 }
 
 type Shown = Pick<Offer, 'originId' | 'history' | 'leaves'>
@@ -68,6 +55,9 @@ interface LostSource {
  *
  * Equal checksums take a new source straight to `copied`. A member that returns begins as a new
  * source, and its earlier process stays lost until those keys have arrived.
+ *
+ * While we wait for our first copy, the offering and lost sources are stored with the keys. After a
+ * restart they are all lost sources, so a part of the keys is never taken for the whole.
  */
 export class CopySources {
   /**
@@ -84,6 +74,8 @@ export class CopySources {
   /** The latest period in which we kept up with each `copied` source, even if it has gone. */
   private readonly copiedAt = new Map<string, { first: number; last: number }>()
   private inherited = new InheritedCopy()
+  /** The result of `storedParts` for the last batch. Undefined if the disk may hold anything else. */
+  private saved: readonly unknown[] | undefined = []
   private readonly now: () => number
 
   constructor(state: ReplicaState, peers: Peers, now: () => number) {
@@ -100,6 +92,50 @@ export class CopySources {
   /** Our own lost sources, and the sources that the member we have copied still waits for. */
   get lostNames(): string[] {
     return [...new Set([...this.lost.keys(), ...this.awaitedByDonor()])]
+  }
+
+  get hasUnsaved(): boolean {
+    const { saved } = this
+    const parts = this.storedParts()
+    return saved?.length !== parts.length || parts.some((part, index) => part !== saved[index])
+  }
+
+  /** Returns the state to store with the next batch, or undefined if it has not changed. */
+  takeUnsaved(): UnfinishedCopy | undefined {
+    if (!this.hasUnsaved) return undefined
+    this.saved = this.storedParts()
+    if (!this.isWaiting) return { sources: [], inherited: [] }
+    const offering = this.peers.all.map((peer) => ({
+      name: peer.name,
+      sum: peer.sum ?? 0,
+      offer: this.offers.get(peer),
+    }))
+    const sources = [
+      ...Array.from(this.lost, ([name, { sum, offer }]) => ({ name, sum, offer })),
+      ...offering.filter(({ name, offer }) => offer !== undefined && !this.lost.has(name)),
+    ]
+    return {
+      sources: sources
+        .slice(0, MAX_LOST)
+        .map(({ name, sum, offer }) => ({ name, sum, offers: offer ? [toStored(offer)] : [] })),
+      inherited: this.inherited.awaited,
+    }
+  }
+
+  markUnsaved(): void {
+    this.saved = undefined
+  }
+
+  /** Resumes the wait of an earlier process. Call it once its entries are loaded. */
+  restore({ sources, inherited }: UnfinishedCopy): void {
+    if (sources.length + inherited.length === 0) return
+    for (const { name, sum, offers } of sources) {
+      const source = { offer: offers.map(fromStored).at(0), sum, candidates: new WeakMap() }
+      if (!this.hasAll(source)) this.becomeLost(name, source)
+    }
+    this.inherited = InheritedCopy.awaiting(inherited)
+    this.isWaiting ||= this.wantsReports
+    this.markUnsaved()
   }
 
   /** Whether we have yet to copy this peer, or to look there for the keys of a lost source. */
@@ -162,8 +198,8 @@ export class CopySources {
     // An inherited partial copy is whole once we have all keys of its source. A source that has
     // restarted empty proves nothing, since it holds at most the same part.
     if (hasArrived && sum !== 0 && sum !== donor?.sum) this.inherited.close(name)
-    // The donor's unfinished copies end with it, or new members could pass them on for ever.
-    if (peer === donor) this.inherited = new InheritedCopy()
+    // Our half of the keys does not become whole because the member that gave it to us has gone.
+    if (peer === donor) this.inherited = InheritedCopy.awaiting(this.awaitedByDonor())
     else this.inherited.retry()
   }
 
@@ -228,6 +264,13 @@ export class CopySources {
     this.inherited.close(name)
     this.lost.delete(name)
     return wasAwaited
+  }
+
+  /** Identifies the state to store, cheaply. An offer is stored once, and again when it is lost. */
+  private storedParts(): unknown[] {
+    if (!this.isWaiting) return []
+    const offers = this.peers.all.flatMap((peer) => this.offers.get(peer) ?? [])
+    return [...this.lost.values(), ...offers, ...this.inherited.awaited]
   }
 
   private becomeOffering(peer: ReplicaPeer, shown: Shown, emptyLeaves: number): void {

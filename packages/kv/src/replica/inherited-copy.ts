@@ -32,6 +32,7 @@ type Gap = 'awaited' | 'released'
  * no more complete than the donor's, although we may never have met its sources.
  */
 export class InheritedCopy {
+  /** Undefined if there has been none, or it has gone away. */
   readonly donor: ReplicaPeer | undefined
   /**
    * The donor's unfinished copies, by the name of the source. Only the constructor adds entries or
@@ -41,11 +42,16 @@ export class InheritedCopy {
   /** The peers that we have caught up with in a comparison, since a member last went away. */
   private tried = new WeakSet<ReplicaPeer>()
 
-  constructor(donor?: ReplicaPeer, report?: CopyReport) {
+  constructor(donor?: ReplicaPeer, report?: Pick<CopyReport, 'unfinished' | 'awaited'>) {
     this.donor = donor
     for (const name of report?.unfinished ?? []) {
       this.gaps.set(name, report?.awaited.includes(name) ? 'awaited' : 'released')
     }
+  }
+
+  /** A wait that outlasts the donor, or our own process. */
+  static awaiting(names: readonly string[]): InheritedCopy {
+    return new InheritedCopy(undefined, { unfinished: names, awaited: names })
   }
 
   get names(): string[] {

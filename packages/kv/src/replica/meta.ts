@@ -1,6 +1,7 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { decodeFormat1Vector } from '../wire/format-1.ts'
 import { history as historyField } from '../wire/history.ts'
+import { type UnfinishedCopy, unfinishedCopy } from '../wire/unfinished-copy.ts'
 import type { OriginHistory, ReplicaHistory } from './history.ts'
 
 const VERSION = 1
@@ -9,15 +10,17 @@ export interface ReplicaMeta {
   /** See `ReplicaState.discardedUntil`. */
   readonly discardedUntil: number
   readonly history: readonly OriginHistory[]
+  readonly copy?: UnfinishedCopy | undefined
 }
 
-type MetaRecord = readonly [name: string, record: Uint8Array]
+export type MetaRecord = readonly [name: string, record: Uint8Array | undefined]
 
 /**
- * The layout of the two stored metadata records:
+ * The layout of the stored metadata records:
  *
  *     time      version u8 = 1 | discardedUntil uint
  *     history   version u8 = 1 | history, as in a message
+ *     copy      version u8 = 1 | unfinishedCopy, only while there is one
  */
 export function encodeTime(discardedUntil: number): MetaRecord {
   const writer = new ByteWriter(16)
@@ -31,6 +34,14 @@ export function encodeHistory(history: ReplicaHistory): MetaRecord {
   writer.byte(VERSION)
   historyField.write(writer, history.list())
   return ['history', writer.take()]
+}
+
+export function encodeCopy(copy: UnfinishedCopy): MetaRecord {
+  if (copy.sources.length + copy.inherited.length === 0) return ['copy', undefined]
+  const writer = new ByteWriter(1_024)
+  writer.byte(VERSION)
+  unfinishedCopy.write(writer, copy)
+  return ['copy', writer.take()]
 }
 
 /**
@@ -47,7 +58,13 @@ export function decodeMeta(
   }
   const time = new ByteReader(read('time') ?? Uint8Array.of(VERSION, 0))
   const history = new ByteReader(read('history') ?? Uint8Array.of(VERSION, 0))
-  if (time.byte() !== VERSION || history.byte() !== VERSION) return undefined
-  const meta = { discardedUntil: time.uint(), history: historyField.read(history) }
-  return time.failed || history.failed ? undefined : meta
+  const copy = new ByteReader(read('copy') ?? Uint8Array.of(VERSION, 0, 0))
+  const readers = [time, history, copy]
+  if (readers.some((reader) => reader.byte() !== VERSION)) return undefined
+  const meta = {
+    discardedUntil: time.uint(),
+    history: historyField.read(history),
+    copy: unfinishedCopy.read(copy),
+  }
+  return readers.some(({ failed }) => failed) ? undefined : meta
 }

@@ -76,6 +76,7 @@ export class Replica {
    * `MAX_DEADLINE_MS`.
    */
   private readonly deadlinesAt: number[] = []
+  private readonly storedCopy: ReplicaMeta['copy']
 
   /** @param meta the stored metadata. Pass the stored entries to `restore` afterwards. */
   constructor({ settings, effects, random }: ReplicaOptions, meta?: ReplicaMeta) {
@@ -101,6 +102,7 @@ export class Replica {
     this.comparisons = new Comparisons(this.core, this.inbox, this.absence)
     this.responder = new ReplicaResponder(this.core, this.batches, this.confirmations)
     this.statuses = new Statuses(this.core, this.comparisons)
+    this.storedCopy = meta?.copy
     if (meta === undefined) return
     this.state.discardedUntil = meta.discardedUntil
     this.state.history.merge(meta.history)
@@ -120,6 +122,7 @@ export class Replica {
     this.enter(at)
     this.state.startedMs = this.core.time
     this.state.checkLimit()
+    if (this.storedCopy !== undefined) this.sources.restore(this.storedCopy)
     this.core.effects.setTimer('round', 1 + this.core.random(ROUND_MS))
     this.armDeadline(MIN_DEADLINE_MS)
   }
@@ -152,6 +155,11 @@ export class Replica {
       // A new entry from a member whose clock is behind must not look old.
       oldestEntryAgeMs: clock.earliestTime(at) - state.oldestForeignMs,
     }
+  }
+
+  /** Asks for a batch if the state of the first copy has changed, even though no key has. */
+  saveCopy(): void {
+    if (this.sources.hasUnsaved) this.batches.changed()
   }
 
   /** Transfers all current entries to a member. A `handover` event reports the outcome. */
@@ -251,6 +259,7 @@ export class Replica {
       case 'round':
         this.core.effects.setTimer('round', ROUND_MS)
         this.state.checkRoom()
+        this.saveCopy()
         this.comparisons.round()
         this.statuses.round()
         this.confirmations.round()

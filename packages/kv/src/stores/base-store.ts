@@ -75,16 +75,17 @@ export function holdWarnings(store: KeyValueStore): void {
  */
 export abstract class BaseStore implements AsyncDisposable {
   readonly listeners: Listeners
-  private readonly saver: Pick<Saver<never>, 'refusal' | 'stored'>
+  private readonly saver: Pick<Saver<never>, 'hasDisk' | 'refusal' | 'stored'>
   private readonly watchers = new Set<Watcher>()
   private readonly counts = { writes: 0, waitingWrites: 0, watcherResets: 0 }
   private readonly writesRefused: Record<string, number> = {}
   private attaching: Promise<void> | undefined
+  private member: Memberlist | undefined
   private departure: Departure | undefined
   private readiness: Readiness | undefined
   private closing: Promise<void> | undefined
 
-  constructor(listeners: Listeners, saver: Pick<Saver<never>, 'refusal' | 'stored'>) {
+  constructor(listeners: Listeners, saver: Pick<Saver<never>, 'hasDisk' | 'refusal' | 'stored'>) {
     this.listeners = listeners
     this.saver = saver
     // Opening can cause warnings, so give the caller a turn in which to add a listener.
@@ -103,6 +104,7 @@ export abstract class BaseStore implements AsyncDisposable {
       throw new KvError('ERR_KV_OPTION', 'The store is attached to a memberlist already.')
     }
     this.attaching = this.connect(list, links).then((sender) => {
+      this.member = list
       this.departure = new Departure(list, sender, {
         writes: () => this.counts.writes,
         warn: (text) => this.listeners.warn('unsent', text),
@@ -251,6 +253,11 @@ export abstract class BaseStore implements AsyncDisposable {
   protected checkWritable(): void {
     this.checkOpen()
     if (this.refusal !== undefined) throw this.refusal
+    if (this.saver.hasDisk || this.member?.internal.hasStopped !== true) return
+    throw new KvError(
+      'ERR_KV_CLOSED',
+      "The store's member has left, and the store has no disk, so the write would be lost. Stop writing before you leave.",
+    )
   }
 
   /** Resolves when the write that was just made is stored. @throws KvError ERR_KV_STORAGE */

@@ -24,12 +24,12 @@ export function copyViewOf(store: KeyValueStore): CopyView {
     }
   }
   const { driver } = store
-  const { clock, sources } = driver.replica
+  const { clock } = driver.replica
   return {
     progress: () => store.copyProgress(),
     setWaiting: (isWaiting) => store.setWaiting(isWaiting),
     isClockChecked: (peers) => clock.isChecked(driver.instant(), peers),
-    dismiss: (member) => sources.dismiss(member),
+    dismiss: (member) => driver.forget(member),
   }
 }
 

@@ -1,9 +1,11 @@
 import { allLeaves } from '../../src/replica/hash-tree.ts'
 import { ReplicaHistory } from '../../src/replica/history.ts'
+import { decodeMeta } from '../../src/replica/meta.ts'
 import { Replica } from '../../src/replica/replica.ts'
 import { leafOf } from '../../src/replica/write.ts'
 import { defaultKvSettings } from '../../src/settings.ts'
 import { decodeRecord, encodeRecord } from '../../src/wire/write.ts'
+import { Disk } from '../world-node.ts'
 
 const WALL_MS = 1_800_000_000_000
 const effects = { send() {}, setTimer() {}, saveSoon() {}, emit() {} }
@@ -18,16 +20,28 @@ export function neighbourOf(key) {
 /** A real replica whose comparisons a test plays step by step, so that it can cut them anywhere. */
 export class Copier {
   at = { now: 0, wallMs: WALL_MS }
+  disk = new Disk()
 
   constructor(name, ...keys) {
     this.name = name
+    this.start().write(...keys)
+  }
+
+  start() {
     const random = (below) => ++draws % below
-    this.replica = new Replica({ settings: defaultKvSettings, effects, random })
-    this.replica.start(this.at, name)
+    const meta = decodeMeta((name) => this.disk.meta.get(name))
+    this.replica = new Replica({ settings: defaultKvSettings, effects, random }, meta)
+    this.replica.restore(this.at, Array.from(this.disk.entries.values(), decodeRecord))
+    this.replica.start(this.at, this.name)
     this.state = this.replica.state
     this.sources = this.replica.sources
     this.sources.isWaiting = true
-    this.write(...keys)
+    return this
+  }
+
+  /** Stores a batch, and starts a new process on the same disk. */
+  restart() {
+    return this.write().start()
   }
 
   get lost() {
@@ -47,7 +61,9 @@ export class Copier {
   write(...keys) {
     for (const key of keys)
       this.replica.write(this.at, key, new Uint8Array(1), { ttlMs: 0, acks: 0 })
-    this.replica.saved(this.at, this.replica.batches.take())
+    const batch = this.replica.batches.take()
+    this.disk.write(this.replica.batches.encode(batch))
+    this.replica.saved(this.at, batch)
     return this
   }
 

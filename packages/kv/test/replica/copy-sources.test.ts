@@ -266,9 +266,9 @@ describe('A member that has copied a half copy', () => {
     expect(member.meet(other).lose(other).awaited).toEqual(['donor'])
   })
 
-  it('stops waiting when its donor goes away', () => {
+  it('keeps waiting when its donor goes away', () => {
     const { donor } = halfCopy()
-    expect(newcomer().copy(donor).lose(donor).lost).toEqual([])
+    expect(newcomer().copy(donor).lose(donor).lost).toEqual(['source'])
   })
 
   it('stays dismissed although its donor has not been told yet', () => {

@@ -43,7 +43,10 @@ export class Disk {
       if (record === undefined) this.entries.delete(name)
       else this.entries.set(name, record)
     }
-    for (const [name, record] of meta) this.meta.set(name, record)
+    for (const [name, record] of meta) {
+      if (record === undefined) this.meta.delete(name)
+      else this.meta.set(name, record)
+    }
   }
 
   /** Creates a replica from the stored records. */
