@@ -34,8 +34,6 @@ export const kvErrorCodes = [
   'ERR_KV_TIMEOUT',
   /** This store's protocol does not support the option or value. Nothing changed. */
   'ERR_KV_UNSUPPORTED',
-  /** @deprecated This code is never thrown, because a wrong clock no longer makes a write fail. */
-  'ERR_KV_CLOCK',
 ] as const
 
 export type KvErrorCode = (typeof kvErrorCodes)[number]

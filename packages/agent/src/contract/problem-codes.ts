@@ -7,6 +7,10 @@ const seeApi = 'GET /openapi.json describes the parameters and body of each rout
 /** The status and hint for each error code that the agent adds to those of our libraries. */
 const ownProblems = {
   ERR_BODY: [400, seeApi],
+  ERR_ENCODING: [
+    415,
+    'Send the body uncompressed. To store compressed bytes as they are, omit the header.',
+  ],
   ERR_FILE: [507, 'Make room on that disk or repair it.'],
   ERR_FOREIGN_HOST: [
     403,
@@ -21,6 +25,10 @@ const ownProblems = {
     'Give If-Match with the version that the key should have, or If-None-Match: *.',
   ],
   ERR_INTERNAL: [500, "The agent's log says why. Please report it."],
+  ERR_KV_INCOMPLETE: [
+    503,
+    'Try again, or ask another agent. `hearsay doctor` shows what holds up the copy.',
+  ],
   ERR_KV_UNKNOWN_KEY: [
     404,
     'GET /v1/kv (hearsay kv list) lists the keys. A key that was just written on another member may not have arrived yet.',
@@ -90,7 +98,6 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
       504,
       'The key is written and is still replicating. Read it at another agent, or ask for fewer acks.',
     ],
-    ERR_KV_CLOCK: [409, 'Check the clocks of all members.'],
     ERR_KV_CLOSED: [503, 'The agent is shutting down. Use another agent.'],
     ERR_KV_CONDITION: [412, 'Read the key again, and retry with its current version.'],
     ERR_KV_FULL: [

@@ -1,7 +1,7 @@
 import { textFromBytes } from '@hearsay/memberlist'
 import { z } from 'zod'
 import { HttpProblem } from '../../../contract/problem.ts'
-import { parseJson, readArrivedBody, readBody } from '../server/body.ts'
+import { checkWholeBody, parseJson, readArrivedBody, readBody } from '../server/body.ts'
 import type { HttpExchange } from '../server/exchange.ts'
 import { parseQuery } from '../server/query.ts'
 import { jsonReply, Reply, StreamReply } from '../server/reply.ts'
@@ -118,6 +118,7 @@ async function withBody<Body extends z.ZodType>(
   body: BodyDefinition<Body>,
   answered: (bytes: Uint8Array, json: z.output<Body>) => Replied | Promise<Replied>,
 ): Promise<Replied> {
+  checkWholeBody(exchange)
   const maxBytes = body.maxBytes ?? maxJsonBytes
   const { bytes, release } =
     readArrivedBody(exchange, maxBytes, room) ?? (await readBody(exchange, maxBytes, room))

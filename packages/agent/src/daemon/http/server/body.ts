@@ -18,6 +18,23 @@ const nothing: HeldBody = { bytes: new Uint8Array(0), release: () => {} }
  */
 const largeBytes = 65_536
 
+/** Refuses a body that is a part of the content, or compressed, before it can replace a value. */
+export function checkWholeBody(exchange: HttpExchange): void {
+  const { headers } = exchange.incoming
+  const { 'content-encoding': content = '', 'transfer-encoding': transfer = 'chunked' } = headers
+  const isPart = headers['content-range'] !== undefined
+  const isPlain = ['', 'identity'].includes(content.toLowerCase())
+  if (!isPart && isPlain && transfer.toLowerCase() === 'chunked') return
+  discard(exchange)
+  if (isPart) {
+    const text = 'The agent cannot write a part of a value (Content-Range). Nothing was changed.'
+    throw new HttpProblem('ERR_HEADER', text, { hint: 'Send the whole value in one request.' })
+  }
+  const header = isPlain ? 'Transfer-Encoding' : 'Content-Encoding'
+  const text = `The agent does not decode a body with this ${header}. Nothing was changed.`
+  throw new HttpProblem('ERR_ENCODING', text, { headers: { 'accept-encoding': 'identity' } })
+}
+
 /**
  * Returns the body at once if it is small, has fully arrived, and fits in memory. Most bodies
  * arrive together with their headers, and then need no listeners. If this returns undefined, use
