@@ -16,7 +16,7 @@ import { forgetReservations } from '../../../kv/test/storage/contents.ts'
 import { isLocked } from '../../../kv/test/storage/is-locked.ts'
 import { keyId, keyText } from '../../src/configuration/key.ts'
 import { HttpProblem } from '../../src/contract/problem.ts'
-import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
+import { checkDataDirectory, DataDirectory } from '../../src/daemon/disk/data-directory.ts'
 import { Keys, readKeyringFile, writeKeyringFile } from '../../src/daemon/network/keys.ts'
 import { failureOf } from '../fakes/failure-of.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
@@ -156,27 +156,40 @@ describe('A data directory', () => {
     expect(data.knownMembers()).toEqual([])
   })
 
-  test('saves the name of the agent, and reads files of older releases that lack the name', () => {
-    const data = new DataDirectory(directory)
+  test('saves the name of the agent, and reads a file that lacks the name', () => {
     writeFileSync(join(directory, 'members.json'), '{"members": ["b/10.0.0.2:7946"]}')
+    const data = new DataDirectory(directory)
     expect([data.knownAs(), data.knownMembers()]).toEqual([undefined, ['b/10.0.0.2:7946']])
     data.saveMembers([memberOf('b'), memberOf('self', { local: true })])
     expect(data.knownAs()).toBe('self')
   })
 
-  test('has no saved members if members.json is invalid', () => {
-    const data = new DataDirectory(directory)
-    for (const text of ['', '{}', '{"members": [":"]}', '{"members": [1]}']) {
+  test.each(['', '{}', '{"members": [":"]}', '{"members": [1]}'])(
+    'cannot be opened if members.json contains %j',
+    async (text) => {
       writeFileSync(join(directory, 'members.json'), text)
-      expect(data.knownMembers()).toEqual([])
-    }
+      const { message } = await failureOf(() => new DataDirectory(directory))
+      expect(message).toContain('members.json')
+    },
+  )
+
+  test.each([
+    ['opened', () => new DataDirectory(directory)],
+    ['checked', () => checkDataDirectory(directory)],
+  ])('cannot be %s if members.json cannot be read', async (_, use) => {
+    mkdirSync(join(directory, 'members.json'))
+    expect((await failureOf(use)).hint).toContain('chown')
   })
 
-  test('has no saved members if members.json cannot be read', () => {
-    const data = new DataDirectory(directory)
-    mkdirSync(join(directory, 'members.json'))
-    expect(data.knownMembers()).toEqual([])
-  })
+  test.each(['a b', ' a', 'a,b', 'a:1', 'a\n', '[a]', 'http:'])(
+    'opens again after it has saved a member with the name %j',
+    async (name) => {
+      const data = new DataDirectory(directory)
+      data.saveMembers([memberOf(name)])
+      await data.release()
+      expect(new DataDirectory(directory).knownMembers()).toHaveLength(1)
+    },
+  )
 
   test('cannot be opened while another process is using it', async () => {
     writeFileSync(join(directory, 'agent.pid'), `${process.ppid}\n`)

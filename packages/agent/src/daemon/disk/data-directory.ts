@@ -2,31 +2,22 @@ import {
   accessSync,
   constants,
   existsSync,
+  readdirSync,
   readFileSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { readJsonFile } from '@hearsay/input'
 import type { KeyValueStore } from '@hearsay/kv'
 import { diskRefuses, makeDirectory, type WatchedFiles } from '@hearsay/kv/internal'
 import type { Member } from '@hearsay/memberlist'
 import { StoreUse } from 'hearsay/internal'
-import { z } from 'zod'
-import { addressText, readJoinAddress } from '../../configuration/address.ts'
+import { addressText } from '../../configuration/address.ts'
 import { CommandFailure, reasonOf, systemCode, usageFailure } from '../../failure.ts'
 import { type DirectoryLock, lockDirectory } from './directory-lock.ts'
+import { type MembersFile, readMembersFile } from './members-file.ts'
 import { readIfThere, writePrivately } from './private-file.ts'
-
-const membersSchema = z.object({
-  name: z.string().optional(),
-  wasLast: z.boolean().optional(),
-  copyOf: z.string().optional(),
-  members: z.array(z.string().transform(readJoinAddress)).max(1_048_576),
-  /** The entries of `members` that serve only as join addresses, and are not expected back. */
-  notExpected: z.array(z.string()).optional(),
-})
 
 /** The maximum number of members that are saved for rejoining at the next start. */
 const maxKnownMembers = 256
@@ -52,11 +43,9 @@ export class DataDirectory {
   storage: WatchedFiles | undefined
   private readonly lockPath: string
   private saved = ''
-  /**
-   * The latest content for `members.json`, if writing the file has failed. `read` returns it instead
-   * of the outdated file, so that the next successful write includes every change.
-   */
-  private unsaved: z.infer<typeof membersSchema> | undefined
+  /** The latest content for `members.json`, even if writing the file has failed. */
+  private content: MembersFile | undefined
+  private isUnsaved = false
   /** The texts of `agent.pid` and `agent.started` by path, if the disk accepted the writes. */
   private readonly written = new Map<string, string>()
   private kernelLock: DirectoryLock | undefined
@@ -93,9 +82,10 @@ export class DataDirectory {
   constructor(path: string) {
     this.keyringPath = keyringPathIn(path)
     this.path = path
-    this.membersPath = join(path, 'members.json')
+    this.membersPath = membersPathIn(path)
     this.lockPath = pidPathIn(path)
-    this.copyOf = this.read()?.copyOf
+    this.content = readMembersFile(this.membersPath)
+    this.copyOf = this.content?.copyOf
     try {
       makeDirectory(path)
       this.lock(path)
@@ -114,6 +104,14 @@ export class DataDirectory {
    */
   storePath(wire: KeyValueStore['wire']): string {
     return storePathIn(this.path, wire)
+  }
+
+  /** Returns a folder with damaged files that the store has set aside, if the operator has left one. */
+  damagedFolder(wire: KeyValueStore['wire']): string | undefined {
+    const path = this.storePath(wire)
+    const names = existsSync(path) ? readdirSync(path) : []
+    const name = names.find((each) => each.startsWith('entries.damaged-'))
+    return name && join(path, name)
   }
 
   private lock(path: string): void {
@@ -146,12 +144,9 @@ export class DataDirectory {
     }
   }
 
-  /**
-   * Returns the saved members as join addresses (see `joinText`), or an empty list if the file
-   * cannot be read.
-   */
+  /** Returns the saved members as join addresses (see `joinText`). */
   knownMembers(): string[] {
-    return this.read()?.members ?? []
+    return this.content?.members ?? []
   }
 
   /**
@@ -159,13 +154,13 @@ export class DataDirectory {
    * this agent saw leave, and an application's processes, which every deploy replaces.
    */
   expectedMembers(): string[] {
-    const { members = [], notExpected = [] } = this.read() ?? {}
+    const { members = [], notExpected = [] } = this.content ?? {}
     return members.filter((entry) => !notExpected.includes(entry))
   }
 
   /** Removes the member from `expectedMembers`, but keeps its address for rejoining. */
   stopExpecting(member: Member): void {
-    const before = this.read()
+    const before = this.content
     const entry = joinText(member)
     if (!before?.members.includes(entry) || before.notExpected?.includes(entry)) return
     this.write({ ...before, notExpected: [...(before.notExpected ?? []), entry] })
@@ -182,7 +177,7 @@ export class DataDirectory {
 
   /** Returns the name that this agent had when it saved the members, if the file has it. */
   knownAs(): string | undefined {
-    return this.read()?.name
+    return this.content?.name
   }
 
   /**
@@ -190,15 +185,7 @@ export class DataDirectory {
    * that it saved the members.
    */
   wasLast(): boolean {
-    return this.read()?.wasLast === true
-  }
-
-  private read(): z.infer<typeof membersSchema> | undefined {
-    try {
-      return this.unsaved ?? membersSchema.parse(readJsonFile(this.membersPath))
-    } catch {
-      return undefined
-    }
+    return this.content?.wasLast === true
   }
 
   saveMembers(members: readonly Member[], hasAllKeys = false): void {
@@ -208,7 +195,7 @@ export class DataDirectory {
     const notExpected = known.filter(isApplicationProcess).map(joinText)
     // If no other member is left, keep the members that were saved before, so that the agent can
     // still rejoin them.
-    const before = known.length === 0 ? this.read() : undefined
+    const before = known.length === 0 ? this.content : undefined
     const name = members.find(({ local }) => local)?.name
     if (known.length > 0) this.write({ name, members: known.map(joinText), notExpected })
     else if (before?.members.length) this.write({ ...before, wasLast: hasAllKeys })
@@ -224,7 +211,7 @@ export class DataDirectory {
   }
 
   forgetMember(name: string): void {
-    const before = this.read()
+    const before = this.content
     const members = before?.members.filter((entry) => savedMemberOf(entry).name !== name)
     if (members?.length !== before?.members.length)
       this.write({ ...before, members: members ?? [] })
@@ -232,15 +219,16 @@ export class DataDirectory {
 
   /** Writes the changes to the members that the disk has refused, if there are any. */
   flushMembers(): void {
-    if (this.unsaved !== undefined) this.write(this.unsaved)
+    if (this.isUnsaved && this.content !== undefined) this.write(this.content)
   }
 
-  private write(content: z.infer<typeof membersSchema>): void {
+  private write(content: MembersFile): void {
     const text = `${JSON.stringify({ ...content, copyOf: this.copyOf }, null, 2)}\n`
-    this.unsaved = content
+    this.content = { ...content, copyOf: this.copyOf }
+    this.isUnsaved = true
     if (text !== this.saved) writePrivately(this.membersPath, text)
     this.saved = text
-    this.unsaved = undefined
+    this.isUnsaved = false
   }
 
   /**
@@ -260,6 +248,10 @@ export class DataDirectory {
 /** Whether the member announces a lease store, which an agent never does. */
 export function isApplicationProcess({ speaks }: Member): boolean {
   return (speaks?.links?.storeUse ?? StoreUse.unknown) > StoreUse.harmless
+}
+
+function membersPathIn(directory: string): string {
+  return join(directory, 'members.json')
 }
 
 function pidPathIn(directory: string): string {
@@ -372,6 +364,7 @@ export function checkDataDirectory(path: string): void {
   } catch (error) {
     if (!diskRefuses(error)) throw unusable(path, error)
   }
+  readMembersFile(membersPathIn(path))
 }
 
 function unusable(path: string, error: unknown): CommandFailure {
