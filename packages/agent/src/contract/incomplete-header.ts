@@ -3,3 +3,6 @@
  * other members' keys. A page of an export also has it if keys may be missing for another reason.
  */
 export const incompleteHeader = 'hearsay-incomplete'
+
+/** With `true`, a client accepts answers that may lack keys, in place of `ERR_KV_INCOMPLETE`. */
+export const allowIncompleteHeader = 'hearsay-allow-incomplete'

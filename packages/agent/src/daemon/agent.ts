@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { isGoExampleMessage, type KeyValueStore, type KvEventMap } from '@hearsay/kv'
-import { handOverKeys, onSourceLost } from '@hearsay/kv/internal'
+import { copyViewOf, handOverKeys, onSourceLost } from '@hearsay/kv/internal'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf, type Tags } from '@hearsay/serf'
 import { type Inspector, text as isText } from 'hearsay/internal'
@@ -89,6 +89,7 @@ export class Agent implements AgentServices, Disposable {
   readonly startedAt = new Date()
   readonly leaving: AbortSignal
   private readonly parts: AgentParts
+  private readonly damagedFolder: string | undefined
   private readonly narrator: Narrator
   private readonly problems: OwnProblems
   private readonly saved: SavedMembers
@@ -130,15 +131,22 @@ export class Agent implements AgentServices, Disposable {
     this.readiness = new Readiness(parts.list, parts.store)
     const wasLast = parts.data?.wasLast() === true
     this.completeness = new Completeness(parts.list, parts.store, this.readiness.firstCopy, wasLast)
+    this.damagedFolder = parts.data?.damagedFolder(parts.store.wire)
+    if (this.damagedFolder !== undefined) this.completeness.damaged()
     const hasAllKeys = () => this.completeness.reason === undefined
     this.saved = new SavedMembers({ ...parts, hasAllKeys })
-    this.problems = new OwnProblems({ ...parts, readiness: this.readiness })
+    this.problems = new OwnProblems({
+      ...parts,
+      readiness: this.readiness,
+      lostSources: () => this.readiness.firstCopy.lostSources,
+    })
     this.successors = new SuccessorSearch({ ...parts, isLeaving: () => this.isLeaving })
     parts.peers.answer(dismissal, isText, (name) => this.dismissHere(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
     this.followStore()
     this.followSerf()
     this.warnOfCopy()
+    for (const name of copyViewOf(parts.store).progress().lost) this.warnOfLostSource(name)
     this.list.on('event', (event) => {
       // Other members may still send us messages after we have left. Drop those events, because
       // `left` must be the last one.
@@ -273,8 +281,7 @@ export class Agent implements AgentServices, Disposable {
       this.completeness.sourceLost()
       if (this.readiness.firstCopy.isSettled) return
       this.readiness.firstCopy.update()
-      const text = `${name} went away before this agent had copied its keys. Keys that no other member has are missing until it returns with its data.`
-      this.warn('kv-copy-interrupted', text)
+      this.warnOfLostSource(name)
     })
     this.store.on('writable', (isWritable) => {
       if (isWritable)
@@ -286,6 +293,11 @@ export class Agent implements AgentServices, Disposable {
       // itself warns about a blocked connection to a member.
       if (code !== 'full' && code !== 'links-blocked') this.warn(`kv-${code}`, text)
     })
+  }
+
+  private warnOfLostSource(name: string): void {
+    const text = `${name} went away before this agent had copied its keys. Keys that no other member has are missing until it returns with its data.`
+    this.warn('kv-copy-interrupted', text)
   }
 
   private warnOfGoExample(name: string): void {
@@ -384,7 +396,13 @@ export class Agent implements AgentServices, Disposable {
       saved.some((each) => each === address || each.endsWith(`/${address}`))
     const others = this.unreachedAddresses.filter((address) => !isSaved(address))
     const { lostSources } = this.readiness.firstCopy
-    return { missing: [...saved, ...new Set(others)], lostSources, membersPath: data?.membersPath }
+    const missing = [...saved, ...new Set(others)]
+    return {
+      missing,
+      lostSources,
+      membersPath: data?.membersPath,
+      damagedFolder: this.damagedFolder,
+    }
   }
 
   get isLeaving(): boolean {

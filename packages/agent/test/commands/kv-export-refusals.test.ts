@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openGoExampleStore, openNativeStore, openStorage } from '@hearsay/kv'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -41,6 +41,15 @@ describe('An export refuses to overwrite an earlier backup', () => {
     rmSync(join(path, 'entries'), { recursive: true })
     const { refusal } = await start({ open })
     expect(await refusal()).toContain('files were damaged')
+  })
+
+  test('after a restart, until the damaged files are deleted', async () => {
+    const directory = temporaryDirectory()
+    const folder = join(directory, 'kv/entries.damaged-2027')
+    mkdirSync(folder, { recursive: true })
+    expect(await (await start({ directory })).refusal()).toContain(`delete ${folder}`)
+    rmSync(folder, { recursive: true })
+    expect(await (await start({ directory })).refusal()).toBeUndefined()
   })
 
   test('if the agent runs with --kv go-example and its store was full at startup, so that some keys may not have been loaded', async () => {

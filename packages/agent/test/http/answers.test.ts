@@ -27,6 +27,9 @@ const afterWrite = (code: KvErrorCode) => async (api: Api) => {
   await written(api)
   refusing(code)(api)
 }
+const copying = ({ agent }) => {
+  Object.assign(agent.readiness.firstCopy, { state: 'incomplete', phase: 'copying' })
+}
 const diskRefuses = ({ store }: Api) => {
   store.refusal = new KvError('ERR_KV_STORAGE', 'One clear sentence.')
 }
@@ -185,6 +188,7 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
     { path: '/v1/kv?limit=1', status: 200, before: written },
     { path: '/v1/kv?watch', status: 200 },
     { path: '/v1/kv?limit=none', status: 400 },
+    { path: '/v1/kv', status: 503, before: copying },
   ],
   'get /v1/kv/{key}': [
     { path: '/v1/kv/a', status: 200, before: written },
@@ -192,6 +196,7 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
     { path: '/v1/kv/a', status: 304, before: written, headers: { 'if-none-match': '*' } },
     { path: '/v1/kv/a', status: 404 },
     { path: '/v1/kv/a', status: 412, before: written, headers: { 'if-match': '"v0"' } },
+    { path: '/v1/kv/a', status: 503, before: copying },
   ],
   'put /v1/kv/{key}': [
     { path: '/v1/kv/a/b', body: 'x', status: 200 },

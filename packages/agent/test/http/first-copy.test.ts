@@ -133,12 +133,58 @@ describe('A starting agent', () => {
         '1',
         [],
       ])
-      expect((await call('GET', '/v1/kv/a')).status).toBe(404)
       expect((await call('PUT', '/v1/kv/a', { body: 'real' })).status).toBe(200)
       store.counters = { peers: 1 }
       expect((await call(method, path, init)).status).toBe(status)
     },
   )
+
+  describe('that is still copying keys after ten seconds', () => {
+    async function late(counters = { peers: 1, peersAhead: 1 }) {
+      const api = starting(counters)
+      await api.store.put('here', Buffer.from('value'))
+      const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 10_001)
+      onTestFinished(() => now.mockRestore())
+      api.firstCopy.update()
+      return async (path, headers = {}) => {
+        const answer = await api.call('GET', path, { headers })
+        await answer.body?.cancel()
+        return answer
+      }
+    }
+    const absences = [
+      ['/v1/kv/a', {}, 404],
+      ['/v1/kv/?key=a', {}, 404],
+      ['/v1/kv/a', { 'if-match': '*' }, 412],
+      ['/v1/kv/a?watch=false', {}, 404],
+      ['/v1/kv/a?watch&since=0', {}, 200],
+      ['/get?key=a', {}, 200],
+      ['/get?key=a&watch', {}, 200],
+      ['/v1/kv?prefix=here', {}, 200],
+      ['/v1/kv?watch&since=0', {}, 200],
+      ['/v1/kv?watch', { 'last-event-id': '0' }, 200],
+    ]
+
+    test.each(absences)('refuses %s %j', async (path, headers) => {
+      const { status, headers: answered } = await (await late())(path, headers)
+      expect([status, answered.get('retry-after')]).toEqual([503, '1'])
+    })
+
+    test.each(absences)('answers %s %j if the client allows it', async (path, headers, status) => {
+      const allowed = { ...headers, 'hearsay-allow-incomplete': 'true' }
+      expect((await (await late())(path, allowed)).status).toBe(status)
+    })
+
+    test.each(absences)('answers %s %j if its store is full', async (path, headers, status) => {
+      const get = await late({ peers: 1, peersAhead: 1, full: true })
+      expect((await get(path, headers)).status).toBe(status)
+    })
+
+    test.each(['/v1/kv/here', '/get?key=here', '/v1/kv/here?watch&since=0', '/v1/kv?watch'])(
+      'serves %s',
+      async (path) => expect((await (await late())(path)).status).toBe(200),
+    )
+  })
 
   test('accepts conditional writes once it has copied the keys, even while a new member is joining', async () => {
     const { call, store } = starting({ peers: 1 })

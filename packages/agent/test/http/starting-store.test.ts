@@ -118,6 +118,21 @@ describe('An agent whose only source went away during the copy', () => {
     expect((await call('PUT', '/v1/kv/a', ifAbsent)).status).toBe(503)
   })
 
+  test.each([
+    ['GET', '/v1/kv/a'],
+    ['GET', '/v1/kv'],
+    ['DELETE', '/v1/kv/a'],
+  ])('refuses %s %s, and names the way out', async (...request) => {
+    const answer = await (await interrupted()).call(...request)
+    expect(answer.status).toBe(503)
+    expect((await answer.json()).hint).toContain('hearsay forget b')
+  })
+
+  test('reports the interruption to doctor', async () => {
+    const { verdicts } = await (await interrupted()).agent.diagnosis.view()
+    expect(verdicts).toMatchObject([{ subject: 'kv-copy-interrupted' }])
+  })
+
   test('makes the members that copy from it wait for that source too', async () => {
     expect((await interrupted()).store.driver.replica.sources.awaited()).toEqual(['b'])
   })

@@ -14,9 +14,10 @@ export const chineseProblems: Readonly<Record<string, string>> = {
   ERR_JOIN: '没有连上任何一个地址。请确认那里有成员在运行，并且标签和密钥相同。',
   ERR_KEY: '密钥无效、不存在，或正用于加密而不能移除。',
   ERR_KV_ACKS: '值已写入，但确认的成员不够多。它仍在继续同步，无需重写。',
-  ERR_KV_CLOCK: '时钟偏差过大，写入被拒绝。请检查各成员的时钟。',
   ERR_KV_CLOSED: '此 Agent 正在退出，请换一个 Agent。',
   ERR_KV_FULL: '存储已满。请删除较大的键，或用更大的 --kv-max-bytes 启动所有 Agent。',
+  ERR_KV_INCOMPLETE:
+    '当前节点还没有复制完其他成员的键，无法判断哪些键存在。请稍后重试，或改用其他节点。',
   ERR_KV_KEY: '键名无效，长度须为 1 到 512 字节。',
   ERR_KV_OPTION: '存活时间或确认数无效，请更正后重试。',
   ERR_KV_OVERLOAD: '写入过多，请稍后重试。',

@@ -112,6 +112,10 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   'degraded joining': ['{names} 尚未就绪。', '它正在加入集群，请稍候。'],
   'degraded leaving': ['{names} 正在退出集群。', '它不再处于就绪状态。'],
+  'degraded kv-copy-interrupted': [
+    '{names} 可能缺少键，因为有成员在复制过程中消失了。',
+    '请让那个成员带着数据恢复运行。如果数据已永久丢失，请用 hearsay forget 移除它，再导入备份。',
+  ],
   'degraded store-behind': [
     '{names} 尚未就绪。',
     '它还没有复制完其他成员的键值。如果一直如此，请检查 gossip 端口和链路端口的 TCP 连接。',

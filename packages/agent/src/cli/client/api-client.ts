@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import { bytesFromText } from '@hearsay/memberlist'
 import type { z } from 'zod'
-import { incompleteHeader } from '../../contract/incomplete-header.ts'
+import { allowIncompleteHeader, incompleteHeader } from '../../contract/incomplete-header.ts'
 import { CommandFailure, exitCodes, systemCode, usageFailure } from '../../failure.ts'
 import { Agent, request, STATUS_CODES } from '../../node-http.ts'
 import { printable } from '../../output/printable.ts'
@@ -13,6 +13,7 @@ export interface ApiClientOptions {
   readonly http: string
   readonly token: string | undefined
   readonly timeout: number
+  readonly allowIncomplete?: boolean
 }
 
 export interface Call {
@@ -87,6 +88,7 @@ export class ApiClient {
     const headers = {
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
       ...(bytes !== undefined && { 'content-type': type, 'content-length': bytes.length }),
+      ...(this.options.allowIncomplete === true && { [allowIncompleteHeader]: 'true' }),
       ...call.headers,
     }
     const scheme = http.startsWith('https:') ? await import('node:https') : { Agent, request }

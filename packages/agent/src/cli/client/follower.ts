@@ -68,8 +68,10 @@ async function openAgain(
     try {
       return await open()
     } catch (error) {
-      const isGone = error instanceof CommandFailure && error.exitCode === exitCodes.unreachable
-      if (!isGone || performance.now() + waitMs > deadline) throw error
+      const mayPass =
+        error instanceof CommandFailure &&
+        (error.exitCode === exitCodes.unreachable || error.code === 'ERR_KV_INCOMPLETE')
+      if (!mayPass || performance.now() + waitMs > deadline) throw error
       await sleep(waitMs, undefined, { signal })
     }
   }

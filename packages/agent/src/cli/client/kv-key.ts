@@ -1,7 +1,11 @@
 import { kvLimits } from '@hearsay/kv'
+import { toggle } from '../../configuration/flag.ts'
 import { usageFailure } from '../../failure.ts'
 
 export const keyOperand = { form: '<key>', meaning: 'the key: 1 to 512 bytes, may contain slashes' }
+
+/** `ApiClient` reads this flag's value. */
+export const allowIncomplete = toggle('answer even if the agent has not copied all keys yet')
 
 /** The URL path and query of a request for a key. @throws CommandFailure if the key is invalid */
 export function keyPath(key = '', query: Query = {}): string {

@@ -1,13 +1,14 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { bytesJson } from '../../contract/bytes-json.ts'
 import { printable } from '../../output/printable.ts'
-import { keyOperand, keyPath } from '../client/kv-key.ts'
+import { allowIncomplete, keyOperand, keyPath } from '../client/kv-key.ts'
 import { clientCommand } from './command.ts'
 
 export const kvGet = clientCommand({
   description:
     'Prints the value byte for byte. On a terminal, control characters are shown as escapes. With -o json you also get its version, and who wrote it when.',
   operands: [keyOperand],
+  flags: { allowIncomplete },
   examples: [
     ['hearsay kv get config/web > web.json', 'save the value to a file, unchanged'],
     ['hearsay kv get config/web -o json', 'print JSON, with the version and the writer'],

@@ -7,7 +7,7 @@ import type { Hue, Paint } from '../../output/color.ts'
 import { printable } from '../../output/printable.ts'
 import type { Cell } from '../../output/table.ts'
 import { follow, reconnectFlag } from '../client/follower.ts'
-import { keyPath, queryText } from '../client/kv-key.ts'
+import { allowIncomplete, keyPath, queryText } from '../client/kv-key.ts'
 import { pages } from '../client/kv-pages.ts'
 import { clientCommand } from './command.ts'
 
@@ -17,6 +17,7 @@ const listFlags = {
     defaultText: 'all',
   }),
   after: single('KEY', 'only keys that come after this one', (text) => text),
+  allowIncomplete,
 }
 
 export const kvList = clientCommand({
@@ -69,6 +70,7 @@ const watchFlags = {
   ),
   count: single('N', 'exit after this many changes', wholeNumber(1, 1_000_000_000)),
   reconnect: reconnectFlag,
+  allowIncomplete,
 }
 
 export const kvWatch = clientCommand({

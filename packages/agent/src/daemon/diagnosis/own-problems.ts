@@ -9,6 +9,7 @@ import type { KeyValueStore } from '@hearsay/kv'
 import type { MemberlistWarning } from '@hearsay/memberlist'
 import { isVisitor } from 'hearsay/internal'
 import type { DataDirectory } from '../disk/data-directory.ts'
+import { lostSourceRemedy } from '../lifecycle/lack.ts'
 import type { Readiness } from '../lifecycle/readiness.ts'
 import type { AgentNode } from '../network/links.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
@@ -28,6 +29,8 @@ interface Parts {
   readonly data: DataDirectory | undefined
   readonly readiness: Pick<Readiness, 'reasons'>
   readonly forgetFailedMs: number
+  /** Returns the members that went away during the first copy, with keys that no peer has. */
+  readonly lostSources: () => readonly string[]
 }
 
 /** Collects the problems of this agent. */
@@ -37,10 +40,12 @@ export class OwnProblems implements Disposable {
   readonly joinFailure: JoinFailure
   readonly warnings = new RecentWarnings()
   private readonly list: AgentMemberlist
+  private readonly lostSources: Parts['lostSources']
   private readonly unreadiness: Unreadiness
   private readonly timer: NodeJS.Timeout
 
-  constructor({ list, store, node, data, readiness, forgetFailedMs }: Parts) {
+  constructor({ list, store, node, data, readiness, forgetFailedMs, lostSources }: Parts) {
+    this.lostSources = lostSources
     this.list = list
     this.absentMembers = new AbsentMembers(list, data, forgetFailedMs)
     this.blockedPorts = new BlockedPorts(list, node)
@@ -69,7 +74,7 @@ export class OwnProblems implements Disposable {
   report(): Problem[] {
     const sources = [this.blockedPorts, this.joinFailure, this.warnings, this.absentMembers]
     const all = [this.unreadiness, ...sources].flatMap((source) => source.problems())
-    return [...this.addressProblems(), ...all]
+    return [...this.addressProblems(), ...this.copyProblems(), ...all]
       .sort((a, b) => Number(b.isCertain) - Number(a.isCertain))
       .slice(0, maxProblems)
       .map((problem) => ({ ...problem, text: problem.text.slice(0, maxProblemText) }))
@@ -78,6 +83,12 @@ export class OwnProblems implements Disposable {
   private addressProblems(): Problem[] {
     const text = this.list.internal.addressProblem
     return text === undefined ? [] : [{ code: 'address-unreachable', text, isCertain: true }]
+  }
+
+  private copyProblems(): Problem[] {
+    const names = this.lostSources()
+    if (names.length === 0) return []
+    return [{ code: 'kv-copy-interrupted', text: lostSourceRemedy(names), isCertain: true }]
   }
 
   private onWarning({ code, text, host, port }: MemberlistWarning): void {

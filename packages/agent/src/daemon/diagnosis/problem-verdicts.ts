@@ -159,6 +159,12 @@ function wordsOf(
         why,
         steps: steps.advertise(),
       }
+    case 'kv-copy-interrupted':
+      return {
+        text: `${names} may lack keys, because a member went away during the copy.`,
+        why,
+        steps: steps.readLog(),
+      }
     case 'local-failure':
       return { text: `${names} cannot open connections.`, why, steps: steps.localFailure() }
     case 'join-failed':

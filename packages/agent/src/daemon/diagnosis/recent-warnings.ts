@@ -2,7 +2,7 @@ import type { KvWarning } from '@hearsay/kv'
 import type { WarningCode } from '@hearsay/memberlist'
 import { type Problem, warningLastsMs } from './report.ts'
 
-type Code = WarningCode | `kv-${KvWarning['code'] | 'wire'}` | 'data-copy'
+type Code = WarningCode | `kv-${KvWarning['code'] | 'wire' | 'copy-interrupted'}` | 'data-copy'
 
 /**
  * The warning codes that are left out of the agent's own problems. Any other warning can appear in
@@ -13,7 +13,7 @@ const unreported: ReadonlySet<string> = new Set<Code>([
   ...(['undecryptable', 'no-key', 'plaintext'] as const),
   ...(['label-mismatch', 'label-missing', 'label-unexpected'] as const),
   ...(['name-conflict', 'name-taken', 'udp-blocked'] as const),
-  ...(['kv-clock', 'kv-storage', 'kv-wire', 'data-copy'] as const),
+  ...(['kv-clock', 'kv-storage', 'kv-wire', 'kv-copy-interrupted', 'data-copy'] as const),
   // These warnings are about a one-off incident, or about another program. They do not indicate a
   // lasting fault in this agent.
   ...(['stalled', 'unknown-type', 'metadata-record'] as const),

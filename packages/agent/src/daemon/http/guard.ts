@@ -121,7 +121,7 @@ function unauthorized(authorization: string): HttpProblem {
 const allowed = {
   'access-control-allow-methods': 'GET, HEAD, PUT, POST, DELETE',
   'access-control-allow-headers':
-    'authorization, content-type, hearsay-large-pages, if-match, if-none-match, last-event-id',
+    'authorization, content-type, hearsay-allow-incomplete, hearsay-large-pages, if-match, if-none-match, last-event-id',
   'access-control-max-age': '600',
 }
 const exposed = {

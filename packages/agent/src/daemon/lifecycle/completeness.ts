@@ -16,8 +16,9 @@ const POLL_MS = 20
 /**
  * Why the store is known to have lost keys. Unlike a lag behind other members, a loss is remembered
  * even if all those members go away.
- * - `damaged`: its files were damaged. This ends when the store has caught up with its peers.
- * - `full`: it had no room for some keys. This ends in the same way.
+ * - `damaged`: its files were damaged. This ends when the store has caught up with its peers. The
+ *   damaged files bring it back at every start, until the operator deletes them.
+ * - `full`: it had no room for some keys. This too ends when the store has caught up.
  * - `full-source-gone`: a member went away while the state was `full`. The remaining members may
  *   have had no room for the same keys, so catching up with them proves nothing. The state returns
  *   to `full` only when the store has room again.
@@ -77,6 +78,7 @@ export class Completeness implements Disposable {
    * Even a healthy store is behind for a moment whenever a member joins.
    */
   async reasonAfterWaiting(signal: AbortSignal): Promise<Lack | undefined> {
+    if (this.loss === 'damaged') this.check()
     const until = performance.now() + httpLimits.exportWaitMs
     const { replicated } = this.store.stats()
     while (this.reason === undefined && this.isBehind(replicated)) {

@@ -12,6 +12,7 @@ export interface MissingPeers {
   /** The members that went away while this agent was copying their keys. */
   readonly lostSources: readonly string[]
   readonly membersPath: string | undefined
+  readonly damagedFolder: string | undefined
 }
 
 /** Each text completes the sentence "This agent may lack keys, because". */
@@ -29,10 +30,14 @@ export function lostSourceRemedy(names: readonly string[]): string {
 
 export function explainLack(
   lack: Lack,
-  { missing, lostSources, membersPath }: MissingPeers,
+  { missing, lostSources, membersPath, damagedFolder }: MissingPeers,
 ): { incomplete: string; remedy?: string } {
   if (lack === 'interrupted' && lostSources.length > 0) {
     return { incomplete: reasons[lack], remedy: lostSourceRemedy(lostSources) }
+  }
+  if (lack === 'damaged' && damagedFolder !== undefined) {
+    const remedy = `Let it catch up with another member. If there is none, import a backup, delete ${damagedFolder}, and restart the agent.`
+    return { incomplete: reasons[lack], remedy }
   }
   if (lack !== 'alone') return { incomplete: reasons[lack] }
   const steps =

@@ -1,5 +1,7 @@
-import { incompleteHeader } from '../../../contract/incomplete-header.ts'
+import { presence } from '../../../contract/basic-schemas.ts'
+import { allowIncompleteHeader, incompleteHeader } from '../../../contract/incomplete-header.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
+import { translations } from '../../../contract/problem-codes.ts'
 import type { RequestKind } from '../../lifecycle/first-copy.ts'
 import { lostSourceRemedy } from '../../lifecycle/lack.ts'
 import type { Replied, Route } from '../routing/route.ts'
@@ -15,8 +17,8 @@ const incomplete = { [incompleteHeader]: 'true' }
 /**
  * Wraps routes so that requests that depend on existing keys wait, for a limited time, until a
  * starting agent has copied the other members' keys. Otherwise a key that is not copied yet would
- * be reported as missing. A response that is sent before the copy is complete gets the header
- * `Hearsay-Incomplete`.
+ * be reported as missing. After that time, a read that would report a key as missing is refused. Any
+ * other response that is sent before the copy is complete gets the header `Hearsay-Incomplete`.
  */
 export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): Route[] {
   const copy = agent.readiness.firstCopy
@@ -29,6 +31,8 @@ export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): 
       if (kind !== undefined && copy.holds(kind)) await copy.wait(kind, exchange.gone)
       if (copy.state === 'complete') return await route.run(...input)
       try {
+        if (kind === 'read' && claimsAbsence(route, exchange, isKeyHere))
+          checkKnown(agent, exchange)
         return markedReply(await route.run(...input))
       } catch (error) {
         throw markedError(error)
@@ -57,6 +61,35 @@ function kindOf(
   return method === 'PUT' ? undefined : 'write'
 }
 
+/** Whether the answer to a read would say, or imply, that some key does not exist. */
+function claimsAbsence({ path }: Route, head: HttpExchange, isKeyHere: () => boolean): boolean {
+  const { watch, since } = parseQuery(head.search)
+  // A watch that resumes may begin with the whole state. Any other watch reports only changes.
+  const isFromNow = since === undefined && head.header('last-event-id') === undefined
+  if (path !== '/get' && presence.safeParse(watch).data === true && isFromNow) return false
+  return path === '/v1/kv' || !isKeyHere()
+}
+
+/**
+ * Refuses to report a key as missing while the copy is under way or interrupted. A full store can
+ * never finish its copy, so it answers from the keys that it has.
+ */
+function checkKnown({ readiness: { firstCopy }, store }: AgentServices, head: RequestHead): void {
+  const { phase, lostSources } = firstCopy
+  if (phase !== 'copying' && phase !== 'interrupted') return
+  if (store.stats().full || head.header(allowIncompleteHeader) === 'true') return
+  const remedy =
+    lostSources.length > 0 ? lostSourceRemedy(lostSources) : translations.ERR_KV_INCOMPLETE[1]
+  throw new HttpProblem(
+    'ERR_KV_INCOMPLETE',
+    'This member has not copied all keys of the others, so it cannot tell which keys exist.',
+    {
+      hint: `${remedy} To read what this agent has, add --allow-incomplete (the header Hearsay-Allow-Incomplete: true).`,
+      headers: { 'retry-after': '1' },
+    },
+  )
+}
+
 function hasTtl({ method, search }: HttpExchange): boolean {
   return method === 'PUT' && new URLSearchParams(search).has('ttl')
 }
@@ -79,6 +112,7 @@ export function checkCopied({ readiness: { firstCopy } }: AgentServices): void {
   if (firstCopy.isSettled) return
   firstCopy.update()
   if (firstCopy.phase === 'copying') throw notCopied()
+  if (firstCopy.phase === 'interrupted') throw notCopied(lostSourceRemedy(firstCopy.lostSources))
 }
 
 /** Refuses a conditional write, if the other members may know better whether the condition holds. */

@@ -36,6 +36,12 @@ const resumeHeader = {
 }
 const ifMatch = { 'If-Match': 'The version that the key must have, or * if it only has to exist' }
 const etag = { ETag: 'The version of the key, in quotes' }
+const allowIncomplete = {
+  'Hearsay-Allow-Incomplete': 'With `true`, the agent answers even if it may still lack keys',
+}
+const incompleteProblem = {
+  503: 'This member has not copied all keys yet, so it cannot tell which ones exist; Retry-After says when to try again',
+}
 const conditionProblem = {
   412: 'The key does not meet If-Match or If-None-Match; nothing was changed',
 }
@@ -67,6 +73,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
         ...ifMatch,
         'If-None-Match': 'The agent answers 304 if the key still has this version',
         ...resumeHeader,
+        ...allowIncomplete,
       },
       answer: {
         description: 'The bytes of the value',
@@ -87,7 +94,11 @@ export function kvRoutes(agent: AgentServices): Route[] {
           contentType: null,
         },
       ],
-      problems: { 404: 'There is no such key on this member', ...conditionProblem },
+      problems: {
+        404: 'There is no such key on this member',
+        ...conditionProblem,
+        ...incompleteProblem,
+      },
       handle: (input) => {
         const key = keyOf(input)
         return input.query.watch
@@ -158,9 +169,10 @@ export function kvRoutes(agent: AgentServices): Route[] {
       call: 'GET /v1/kv',
       summary: 'List the keys on this member in byte order, without their values',
       query: kvListQuery,
-      headers: resumeHeader,
+      headers: { ...resumeHeader, ...allowIncomplete },
       answer: { description: 'One page of keys', json: kvListSchema },
       otherAnswers: [changes],
+      problems: incompleteProblem,
       handle: (input): KvListJson | StreamReply => {
         const { prefix = '', limit = defaultListLimit, after, watch } = input.query
         if (watch) return watchStream(streams, store, { prefix }, input)
