@@ -158,6 +158,7 @@ export class Engine {
     core.changeHealth(Math.max(1, missedProbes))
     core.effects.emit({ type: 'pause', pausedMs })
     this.alive.ownName.resumedAfterPause()
+    core.rounds.resumedAfterPause()
   }
 
   /** Remembers join addresses, so that `Sync` can retry them later. */

@@ -379,6 +379,49 @@ describe('a refutation', () => {
     expect(directPackets(me)).toHaveLength(packets)
   })
 
+  describe('after a large round', () => {
+    /** Thirty packets of 542 bytes earn a rest of about 12 s. */
+    function rested() {
+      const { me, world } = among(30, { settings: { probeIntervalMs: 0 } })
+      update(me, world, 'x'.repeat(400))
+      const packetsAfter = (action: () => void) => {
+        me.sent()
+        action()
+        world.run(0)
+        return directPackets(me).length
+      }
+      const accuse = () => me.hear([suspect('me', me.incarnation(), 'm0')])
+      world.run(10_000)
+      expect(packetsAfter(accuse)).toBe(30)
+      return { me, world, accuse, packetsAfter }
+    }
+
+    it.each([
+      ['is left to gossip for a while', 12_000, 0],
+      ['gets a round again later', 12_500, 30],
+    ])('%s', (_, afterMs, packets) => {
+      const { world, accuse, packetsAfter } = rested()
+      world.run(afterMs)
+      expect(packetsAfter(accuse)).toBe(packets)
+    })
+
+    it('gets a round at once if this process has paused since', () => {
+      const { me, world, accuse, packetsAfter } = rested()
+      me.pause(4_000)
+      world.run(4_000)
+      expect(packetsAfter(accuse)).toBe(30)
+    })
+
+    it('does not hold up a change', () => {
+      const { me, world, accuse, packetsAfter } = rested()
+      const both = () => {
+        accuse()
+        me.engine.updateMeta(world.now, Buffer.from('changed'))
+      }
+      expect(packetsAfter(both)).toBe(30)
+    })
+  })
+
   it("gets no round under Go's rules", () => {
     const { me, world } = among(8, { rules: goRules })
     me.hear([suspect('me', 100, 'm0')])

@@ -14,6 +14,8 @@ import type { Gossip } from './gossip.ts'
  * and the application runs its next lines, which often open links or change the metadata.
  */
 const JOIN_DELAY_MS = 20
+/** The approximate size on the line of an encrypted alive message, without name and metadata. */
+const ALIVE_PACKET_BYTES = 140
 
 /**
  * Tells all other members our state when they lack it, in a cluster of up to `limits.toldDirectly`
@@ -105,7 +107,9 @@ export class OwnNews {
       return
     }
     const unlisted = this.unlistedRecipients(limits.toldDirectly - core.livePeerCount)
-    if (!rounds.begin(core.livePeerCount + unlisted.length)) return
+    const { name, metaBytes } = core.selfRecord
+    const packetBytes = ALIVE_PACKET_BYTES + name.bytes.length + metaBytes.length
+    if (!rounds.begin(core.livePeerCount + unlisted.length, packetBytes)) return
     sendState(core, core.self, [...pickRecipients(core), ...unlisted])
     core.ownGossip.sentDirectly()
   }
@@ -118,7 +122,7 @@ export class OwnNews {
   private unlistedRecipients(maxCount: number): NodeRecord[] {
     const { core } = this
     const records = this.admission.candidates(maxCount)
-    if (core.rounds.pending !== 'accusation') return records
+    if (!core.rounds.pending.has('accusation')) return records
     core.members.forEach((slot, record) => {
       if (records.length < maxCount && core.isRecentlyFailed(slot)) records.push(record)
     })

@@ -14,6 +14,15 @@ interface Cluster {
 /** How many rounds may follow each other at once, before the rate limit delays the next. */
 const BURST_ROUNDS = 5
 
+/**
+ * A round can fill a thin line for seconds. Our acks are then late, which brings new accusations, and
+ * a round for each of those would keep the line full for ever. So after a large round of refutation,
+ * only gossip answers accusations for a while. That rest grows with the round's size beyond
+ * `HARMLESS_BYTES`, which a line of 64 kbit/s sends in half a second.
+ */
+const REST_MS_PER_BYTE = 1
+const HARMLESS_BYTES = 4_000
+
 /** Why the others lack our state: we have changed it or joined, or somebody has accused us. */
 export type Cause = 'change' | 'accusation'
 
@@ -25,12 +34,14 @@ const NEWS = { kind: 'news' } as const
  * share the next round. That limit also bounds what forged accusations can make us send.
  */
 export class Rounds {
-  /** The cause of the pending round, if there is one. An accusation outweighs a change. */
-  pending: Cause | undefined
+  /** The causes of the pending round. The set is empty if no round is pending. */
+  readonly pending = new Set<Cause>()
   private readonly core: Cluster
   private timers = 0
   /** The time by which gossip, at its full rate, would have sent as many packets as our rounds. */
   private paidUntil = Number.NEGATIVE_INFINITY
+  /** Until this time, an accusation is no reason for a round. See `REST_MS_PER_BYTE`. */
+  private restsUntil = Number.NEGATIVE_INFINITY
 
   constructor(core: Cluster) {
     this.core = core
@@ -48,7 +59,7 @@ export class Rounds {
   }
 
   get isDue(): boolean {
-    return this.pending !== undefined && !this.isWaiting
+    return this.pending.size > 0 && !this.isWaiting
   }
 
   /**
@@ -57,7 +68,7 @@ export class Rounds {
    */
   request(cause: Cause, delayMs = 0): void {
     if (!this.areEnabled) return
-    if (this.pending !== 'accusation') this.pending = cause
+    this.pending.add(cause)
     if (delayMs > 0 || !this.isWaiting) this.setTimer(delayMs)
   }
 
@@ -66,24 +77,37 @@ export class Rounds {
     if (this.core.now >= this.paidUntil) this.request('accusation')
   }
 
+  /** The accusations that follow a pause of this process were not caused by our last round. */
+  resumedAfterPause(): void {
+    this.restsUntil = Number.NEGATIVE_INFINITY
+  }
+
   cancel(): void {
-    this.pending = undefined
+    this.pending.clear()
   }
 
   timerFired(): void {
     this.timers--
   }
 
-  /** Returns whether a round of this many packets may go now. Otherwise it becomes due later. */
-  begin(packets: number): boolean {
+  /**
+   * Returns whether a round of this many packets may go now. Otherwise it becomes due later, or is
+   * left to gossip.
+   */
+  begin(packets: number, packetBytes: number): boolean {
     const { settings, now } = this.core
+    if (now < this.restsUntil) this.pending.delete('accusation')
+    if (this.pending.size === 0) return false
     const roundMs = (packets * settings.gossipIntervalMs) / settings.gossipNodes
     const waitMs = Math.ceil(this.paidUntil - (BURST_ROUNDS - 1) * roundMs - now)
     if (waitMs > 0) {
       this.setTimer(waitMs)
       return false
     }
-    this.pending = undefined
+    if (this.pending.has('accusation')) {
+      this.restsUntil = now + (packets * packetBytes - HARMLESS_BYTES) * REST_MS_PER_BYTE
+    }
+    this.pending.clear()
     this.paidUntil = Math.max(this.paidUntil, now) + roundMs
     return true
   }
