@@ -119,6 +119,16 @@ describe('join()', () => {
     },
   )
 
+  it('waits only half a second for a silent address once another has answered', async () => {
+    await using cluster = new VirtualCluster()
+    const [a, b] = [await cluster.start('a'), await cluster.start('b')]
+    cluster.network.partition([{ host: '10.9.0.1', port: 7946 }], [b.local])
+    const startedAt = performance.now()
+    const { joined } = await cluster.finish(b.join(['10.9.0.1', a.local.host], { retry: false }))
+    expect(performance.now() - startedAt).toBeLessThan(600)
+    expect(joined).toBe(1)
+  })
+
   it('waits for at most 512 unresponsive addresses at a time', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const silent = Array.from({ length: 600 }, (_, index) => `10.9.${index >> 8}.${index & 255}`)

@@ -194,3 +194,35 @@ it('the seed tracker listens for join events only while no member is present at 
   await cluster.start('seed', { ...rare, at })
   await cluster.until(() => a.members.length === 2 && !isListening(), 3_000)
 })
+
+describe('when ten of the twelve seeds of a member have ended for good,', () => {
+  async function outage(cluster: VirtualCluster) {
+    const seeds = await cluster.startAll([...'abcdefghijkl'], rare)
+    const caller = await cluster.start('caller', rare)
+    await cluster.finish(caller.join(seeds.map(addressOf)))
+    await cluster.elapse(2_000)
+    for (const seed of seeds.slice(0, 10)) await cluster.finish(leave(seed))
+    await cluster.elapse(2_000)
+    return { caller, seeds }
+  }
+
+  it('it calls three of them in each half second', async () => {
+    await using cluster = new VirtualCluster()
+    const { caller } = await outage(cluster)
+    const opened = () => caller.stats().streams.opened
+    const before = opened()
+    await cluster.elapse(5_000)
+    expect(opened() - before).toBe(30)
+  })
+
+  it.each([
+    ['last', 9, 600],
+    ['first', 0, 15_000],
+  ])('it still finds the one that ended %s, once that restarts', async (_, index, withinMs) => {
+    await using cluster = new VirtualCluster()
+    const { seeds } = await outage(cluster)
+    const again = await cluster.start('again', { ...rare, at: placeOf(seeds[index]) })
+    await cluster.until(() => again.members.length > 1, withinMs)
+    expect(names(again)).toContain('caller')
+  })
+})

@@ -9,6 +9,12 @@ import type { Resolver } from '../../transport/resolver.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import { widening } from './widening.ts'
 
+/**
+ * After each success, a join waits for the remaining addresses as long as it has taken so far, within
+ * these bounds. Attempts that take longer are reported as timed out, but keep running.
+ */
+const GRACE_MS = { min: 500, max: 2_000 }
+
 export interface JoinOptions {
   /**
    * Aborts the attempts that are still running. Members that were already reached stay joined.
@@ -70,11 +76,6 @@ interface Joining {
   /** Joins one target. Resolves with false if it is our own address, or was skipped. */
   readonly reach: (target: Target) => Promise<boolean>
   /**
-   * How long to wait for the remaining attempts after the latest success. Attempts that take longer
-   * are reported as timed out, but keep running.
-   */
-  readonly seedTimeoutMs: number
-  /**
    * Called for each member that this join reaches. It must notify the listeners given to `listen`.
    */
   readonly reached: (outcome: JoinOutcome) => void
@@ -94,20 +95,22 @@ interface Joining {
 export async function joinAll(
   addresses: readonly string[],
   lookups: readonly Promise<readonly JoinOutcome[]>[],
-  { clock, signal, reach, seedTimeoutMs, reached, listen, ended }: Joining,
+  { clock, signal, reach, reached, listen, ended }: Joining,
 ): Promise<JoinResult> {
   const found: (readonly JoinOutcome[] | undefined)[] = []
   const joined = new Map<string, JoinOutcome>()
   const others = new Map<string, JoinOutcome>()
   const run = widening(clock)
+  const startedAt = clock.now()
   let cancelTimeout: CancelTimer | undefined
   signal.addEventListener('abort', () => cancelTimeout?.())
   await new Promise<void>((resolve) => {
     listen((outcome) => {
       if (joined.has(keyOf(outcome))) return
       joined.set(keyOf(outcome), outcome)
+      const tookMs = clock.now() - startedAt
       cancelTimeout?.()
-      cancelTimeout = clock.after(seedTimeoutMs, resolve)
+      cancelTimeout = clock.after(Math.min(GRACE_MS.max, Math.max(GRACE_MS.min, tookMs)), resolve)
     })
     const attempt = async (target: JoinOutcome): Promise<void> => {
       const outcome = await joinOne(target, reach)

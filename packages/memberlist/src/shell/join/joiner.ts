@@ -24,8 +24,6 @@ import { Seeds, WATCHERS } from './seeds.ts'
 import { shared } from './shared.ts'
 import { mapWidening, STALL_MS, widening } from './widening.ts'
 
-/** The minimum time that a join waits for silent addresses after another address has answered. */
-const TIMEOUT_MS = 2_000
 /** How long to wait for an address to answer. A closed port usually refuses at once. */
 const ANSWER_MS = 1_000
 /** How long `search` waits for its push/pulls with the members that have answered. */
@@ -268,7 +266,7 @@ export class Joiner {
     addresses: readonly string[],
     { listedUntil, signals = [], lookUp, reach }: Attempt,
   ): Promise<JoinResult> {
-    const { clock, engine, prepared } = this.node
+    const { clock, engine } = this.node
     const ending = new AbortController()
     const { signal } = ending
     // Every address being tried listens to this signal. Their number is bounded elsewhere.
@@ -282,7 +280,6 @@ export class Joiner {
     const attempt = joinAll(addresses, lookups, {
       clock,
       signal,
-      seedTimeoutMs: Math.max(TIMEOUT_MS, prepared.settings.tcpTimeoutMs / 5),
       // Skip our own address, which a list of join addresses often contains.
       reach: async (target) =>
         keyOf(target.resolved) !== keyOf(engine.self.record) && (await reach(target, signal)),
@@ -379,17 +376,17 @@ export class Joiner {
 
   private tryAwaitedSeeds(intervalMs: number): void {
     const { node, seeds } = this
-    const addresses = seeds.awaited()
     const { alive } = node.engine.statistics().members
     this.skippedMs += intervalMs
     // In a larger cluster, hundreds of members would join the seed before gossip reports its return.
     const isOverdue = this.skippedMs >= MAX_SKIPPED_MS && alive <= limits.toldDirectly
     if (node.randomInt(Math.max(1, alive)) < WATCHERS || isOverdue) {
       this.skippedMs = 0
-      void this.retry(addresses, node.clock.now(), (to) => seeds.isAwaited(to))
+      const { addresses, includes } = seeds.nextTurn()
+      void this.retry(addresses, node.clock.now(), includes)
     }
     this.cancelWatch = undefined
-    if (seeds.awaited().length > 0) this.watchSeeds()
+    if (seeds.hasAwaited) this.watchSeeds()
   }
 
   private emitIfChanged(result: JoinResult): void {

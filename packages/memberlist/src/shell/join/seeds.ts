@@ -27,6 +27,8 @@ const SOON_INTERVAL_MS = 500
  * failed or left.
  */
 export const WATCHERS = 3
+/** How many seeds a member tries at once. Otherwise many seeds that end for good cause a flood. */
+const SEEDS_PER_TURN = 3
 /**
  * The base delay before the next join attempt, after a process has answered at the address of a Go
  * member that had failed or left. `Seeds.answered` lengthens it in proportion to the cluster's
@@ -193,9 +195,31 @@ export class Seeds {
     return this.departures.get(this.keyOf(endpoint))?.member.name
   }
 
-  /** The join addresses of the seeds that are expected to restart. */
-  awaited(): string[] {
-    return [...new Set(this.vacantWithin(AWAITED_MS).map(({ address }) => address))]
+  /** Whether any seed is expected to restart. */
+  get hasAwaited(): boolean {
+    return this.vacantWithin(AWAITED_MS).length > 0
+  }
+
+  /**
+   * Chooses the awaited seeds to try now, at most `SEEDS_PER_TURN`. The one that lost its member
+   * last is the most likely to restart, so it is always among them. The others are random.
+   */
+  nextTurn(): { addresses: string[]; includes: (endpoint: Endpoint) => boolean } {
+    const waiting = [...this.byEndpoint.values()].filter((seed) => this.isAwaited(seed))
+    waiting.sort((one, other) => other.vacatedAt - one.vacatedAt)
+    const chosen = waiting.splice(0, waiting.length > SEEDS_PER_TURN ? 1 : SEEDS_PER_TURN)
+    while (waiting.length > 0 && chosen.length < SEEDS_PER_TURN) {
+      chosen.push(...waiting.splice(this.node.randomInt(waiting.length), 1))
+    }
+    const skipped = new Set(waiting)
+    return {
+      addresses: [...new Set(chosen.map(({ address }) => address))],
+      // The turn's lookup may find a seed that has moved, which `chosen` cannot contain.
+      includes: (endpoint) => {
+        const seed = this.at(endpoint)
+        return seed !== undefined && this.isAwaited(seed) && !skipped.has(seed)
+      },
+    }
   }
 
   /**
@@ -206,13 +230,6 @@ export class Seeds {
   get intervalMs(): number {
     const isUrgent = this.vacantWithin(SOON_MS).length > 0 || !this.hasListedMember
     return isUrgent ? SOON_INTERVAL_MS : SEED_INTERVAL_MS
-  }
-
-  isAwaited(endpoint: Endpoint): boolean {
-    const seed = this.at(endpoint)
-    if (seed === undefined || this.node.clock.now() < (seed.go?.pausedUntil ?? LONG_AGO))
-      return false
-    return this.isVacantWithin(seed, AWAITED_MS)
   }
 
   /**
@@ -263,6 +280,11 @@ export class Seeds {
 
   at(endpoint: Endpoint): Seed | undefined {
     return this.byEndpoint.get(this.keyOf(endpoint))
+  }
+
+  private isAwaited(seed: Seed): boolean {
+    const isPaused = this.node.clock.now() < (seed.go?.pausedUntil ?? LONG_AGO)
+    return !isPaused && this.isVacantWithin(seed, AWAITED_MS)
   }
 
   private vacantWithin(durationMs: number): Seed[] {
