@@ -1,3 +1,5 @@
+import { onAbort } from './on-abort.ts'
+
 /**
  * Aborts the controller when any of the signals fires, until the returned function is called. This
  * replaces `AbortSignal.any`, which leaks memory on long-lived signals up to Node 22.
@@ -11,8 +13,8 @@ export function follow(
     if (first !== undefined) controller.abort(first.reason)
   }
   abort()
-  for (const signal of signals) signal?.addEventListener('abort', abort)
+  const stops = signals.map((signal) => onAbort(signal, abort))
   return () => {
-    for (const signal of signals) signal?.removeEventListener('abort', abort)
+    for (const stop of stops) stop()
   }
 }

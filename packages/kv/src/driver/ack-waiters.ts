@@ -1,3 +1,4 @@
+import { onAbort } from '@hearsay/memberlist/internal'
 import { PendingMap } from '../replica/pending-map.ts'
 import type { Write } from '../replica/write.ts'
 import type { Clock } from './runtime.ts'
@@ -32,7 +33,7 @@ export class AckWaiters {
     return new Promise((resolve) => {
       const settle = (outcome: Outcome): void => {
         cancelTimeout()
-        signal?.removeEventListener('abort', aborted)
+        unwatch()
         this.waiting.delete(write)
         resolve({ outcome, holders })
       }
@@ -41,7 +42,7 @@ export class AckWaiters {
       // already be waiting in a socket.
       const timedOut = (): void => this.clock.defer(() => settle('timeout'))
       const cancelTimeout = this.clock.after(timeoutMs, timedOut, true)
-      signal?.addEventListener('abort', aborted)
+      const unwatch = onAbort(signal, aborted)
       this.waiting.set(write, { needed, holders, settle })
       if (signal?.aborted === true) aborted()
     })

@@ -1,3 +1,4 @@
+import { onAbort } from '@hearsay/memberlist/internal'
 import type { Change, Entry } from '../store.ts'
 import { type ChangeLog, putOf } from './change-log.ts'
 import { LogReader } from './log-reader.ts'
@@ -30,7 +31,7 @@ type Result = IteratorResult<Change, undefined>
  */
 export class Watcher implements AsyncIterableIterator<Change, undefined> {
   private readonly source: WatcherSource
-  private readonly signal: AbortSignal | undefined
+  private readonly unwatch: () => void
   private readonly reader: LogReader
   /** Whether the watcher has had a place in the log, so that a snapshot counts as a reset. */
   private hasHadPlace: boolean
@@ -44,10 +45,9 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
    */
   constructor(source: WatcherSource, since: number | undefined, signal: AbortSignal | undefined) {
     this.source = source
-    this.signal = signal
     this.hasHadPlace = since !== undefined
     this.reader = new LogReader(source.log, source.selection, since, this.resolveReads)
-    signal?.addEventListener('abort', this.close)
+    this.unwatch = onAbort(signal, this.close)
     if (signal?.aborted === true) this.close()
   }
 
@@ -79,7 +79,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   readonly close = (): void => {
     if (this.closed) return
     this.closed = true
-    this.signal?.removeEventListener('abort', this.close)
+    this.unwatch()
     this.page = []
     this.reader.close()
     this.source.closed(this)

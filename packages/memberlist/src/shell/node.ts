@@ -12,6 +12,7 @@ import {
 import { channels, packetKind } from '../diagnostics.ts'
 import { MemberlistError, overloaded } from '../errors.ts'
 import { limits } from '../limits.ts'
+import { onAbort } from '../on-abort.ts'
 import { endpointText } from '../transport/address.ts'
 import { abortedError } from '../transport/errors.ts'
 import { localFailure } from '../transport/local-failure.ts'
@@ -209,12 +210,13 @@ export class MemberlistNode implements Effects, Parts {
     return new Promise((resolve, reject) => {
       const ping = this.engine.ping(this.clock.now(), record)
       const aborted = (): void => {
+        unwatch()
         this.pings.delete(ping)
         if (signal !== undefined) reject(abortedError(signal, `Pinging ${record.name.text}`))
       }
-      signal?.addEventListener('abort', aborted, { once: true })
+      const unwatch = onAbort(signal, aborted)
       this.pings.set(ping, (result) => {
-        signal?.removeEventListener('abort', aborted)
+        unwatch()
         resolve(result)
       })
     })

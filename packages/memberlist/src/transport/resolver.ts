@@ -2,6 +2,7 @@ import { lookup as dnsLookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 import { systemClock } from '../clock.ts'
+import { onAbort } from '../on-abort.ts'
 import { follow } from '../signals.ts'
 import { descriptorError } from './descriptors.ts'
 import { LookupQueue } from './lookup-queue.ts'
@@ -168,10 +169,10 @@ async function withNameServers<Answer>(
   const nameServers = new NameServers({ timeout: timeoutMs, tries })
   if (servers !== undefined) nameServers.setServers(servers)
   const cancel = () => nameServers.cancel()
-  signal?.addEventListener('abort', cancel)
+  const unwatch = onAbort(signal, cancel)
   try {
     return await ask(nameServers).catch(throwCause)
   } finally {
-    signal?.removeEventListener('abort', cancel)
+    unwatch()
   }
 }

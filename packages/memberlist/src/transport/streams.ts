@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { MemberlistError } from '../errors.ts'
+import { onAbort } from '../on-abort.ts'
 import { endpointText } from './address.ts'
 import type { TransportCounters } from './counters.ts'
 import {
@@ -92,7 +93,7 @@ export class Streams {
       const socket = this.connect(to)
       const settle = (): void => {
         clearTimeout(timer)
-        signal?.removeEventListener('abort', aborted)
+        unwatch()
         this.dialling.delete(fail)
       }
       const fail = (error: MemberlistError): void => {
@@ -102,7 +103,7 @@ export class Streams {
       }
       const aborted = (): void => fail(abortedError(signal, doing))
       const timer = setTimeout(() => fail(timeoutError(to, timeoutMs)), timeoutMs)
-      signal?.addEventListener('abort', aborted)
+      const unwatch = onAbort(signal, aborted)
       this.dialling.add(fail)
       // This listener is never removed, since an abandoned socket may still emit an error.
       socket.on('error', (cause) => fail(unreachableError(to, cause)))

@@ -1,4 +1,5 @@
 import { Worker } from 'node:worker_threads'
+import { onAbort } from '@hearsay/memberlist/internal'
 import { calls } from '../calls.generated.ts'
 import type { RunSummary } from '../results/run-summary.ts'
 import type { Scenario } from '../scenario.ts'
@@ -97,12 +98,12 @@ async function runAll(
       await worker.terminate()
     }
   }
-  const onAbort = () => Atomics.store(stop, 0, 1)
-  signal?.addEventListener('abort', onAbort, { once: true })
+  const aborted = () => Atomics.store(stop, 0, 1)
+  const unwatch = onAbort(signal, aborted)
   try {
     await Promise.all(Array.from({ length: Math.min(workers, messages.length) }, thread))
   } finally {
-    signal?.removeEventListener('abort', onAbort)
+    unwatch()
     // If one thread has failed, tell the other threads to stop.
     Atomics.store(stop, 0, 1)
     next = messages.length
@@ -149,12 +150,12 @@ function ask(
 ): Promise<FromWorker | undefined> {
   return new Promise((resolve, reject) => {
     let timeout: NodeJS.Timeout | undefined
-    const onAbort = () => {
+    const aborted = () => {
       timeout = setTimeout(() => settle(undefined), TIMEOUT_MS)
     }
     const settle = (outcome: FromWorker | Error | undefined) => {
       clearTimeout(timeout)
-      signal?.removeEventListener('abort', onAbort)
+      unwatch()
       worker.off('message', onMessage)
       worker.off('error', onError)
       if (outcome instanceof Error) reject(outcome)
@@ -169,7 +170,7 @@ function ask(
     }
     worker.on('message', onMessage)
     worker.on('error', onError)
-    signal?.addEventListener('abort', onAbort, { once: true })
+    const unwatch = onAbort(signal, aborted)
     worker.postMessage(message)
   })
 }

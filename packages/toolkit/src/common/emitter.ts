@@ -26,10 +26,10 @@ export interface ListenerOptions {
  */
 export function stopOf(end: () => unknown, signal?: AbortSignal): Stop {
   const stop = (): void => {
-    stopWatching?.()
+    stopWatching()
     end()
   }
-  const stopWatching = signal === undefined || signal.aborted ? undefined : onAbort(signal, stop)
+  const stopWatching = onAbort(signal, stop)
   if (signal?.aborted) stop()
   return Object.assign(stop, { [Symbol.dispose]: stop })
 }

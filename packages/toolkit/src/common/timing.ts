@@ -1,3 +1,4 @@
+import { onAbort } from '@hearsay/memberlist/internal'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 import { afterAbout, TICK_MS } from './ticks.ts'
 
@@ -55,12 +56,12 @@ export class Condition {
     return new Promise((resolve) => {
       const wake = (): void => {
         cancel()
-        signal?.removeEventListener('abort', wake)
+        unwatch()
         this.waiters.delete(wake)
         resolve()
       }
       const cancel = this.clock.after(timeoutMs, wake)
-      signal?.addEventListener('abort', wake)
+      const unwatch = onAbort(signal, wake)
       this.waiters.add(wake)
       if (signal?.aborted) wake()
     })

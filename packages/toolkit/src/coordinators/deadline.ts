@@ -1,4 +1,4 @@
-import { systemClock } from '@hearsay/memberlist/internal'
+import { onAbort, systemClock } from '@hearsay/memberlist/internal'
 
 export const CALL_TIMEOUT_MS = 10_000
 /**
@@ -37,7 +37,7 @@ export function withDeadline<Result>(
     const finish = (): void => {
       isOver = true
       cancelTimer()
-      signal.removeEventListener('abort', abort)
+      unwatch()
     }
     const abort = (): void => {
       if (isOver) return
@@ -54,9 +54,9 @@ export function withDeadline<Result>(
         cancelTimer = systemClock.after(Math.min(leftMs, TICK_MS), tick, true)
       }
     }
+    const unwatch = onAbort(signal, abort)
     if (signal.aborted) return abort()
     wait(timeoutMs)
-    signal.addEventListener('abort', abort)
     work(controller.signal).finally(finish).then(resolve, reject)
   })
 }

@@ -1,4 +1,5 @@
 import { limits } from '../../limits.ts'
+import { onAbort } from '../../on-abort.ts'
 import type { MemberlistEvent } from './events.ts'
 
 type Result = IteratorResult<MemberlistEvent, undefined>
@@ -15,14 +16,13 @@ export class EventIterator implements AsyncIterableIterator<MemberlistEvent, und
   private readonly events: MemberlistEvent[] = []
   private readonly reads: ((result: Result) => void)[] = []
   private readonly ended: (queue: EventIterator) => void
-  private readonly signal: AbortSignal | undefined
+  private readonly unwatch: () => void
   private dropped = 0
 
   constructor(ended: (queue: EventIterator) => void, signal: AbortSignal | undefined) {
     this.ended = ended
-    this.signal = signal
-    if (signal?.aborted) this.isClosed = true
-    else signal?.addEventListener('abort', this.close)
+    this.isClosed = signal?.aborted === true
+    this.unwatch = onAbort(signal, this.close)
   }
 
   push(event: MemberlistEvent): void {
@@ -40,7 +40,7 @@ export class EventIterator implements AsyncIterableIterator<MemberlistEvent, und
 
   readonly close = (): void => {
     this.isClosed = true
-    this.signal?.removeEventListener('abort', this.close)
+    this.unwatch()
     this.ended(this)
     for (const read of this.reads.splice(0)) read(DONE)
   }

@@ -4,6 +4,7 @@ import { LONGEST_TIMEOUT_MS } from '../../limits.ts'
 import { linkLimits } from '../../links/limits.ts'
 import type { IncomingRequest, RequestResult } from '../../links/requests/types.ts'
 import type { LinkNode, LinkWarning } from '../../links/sockets/link-node.ts'
+import { onAbort } from '../../on-abort.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import type { Member } from '../member.ts'
@@ -180,7 +181,7 @@ export class Messages {
     return new Promise((resolve) => {
       const end = (outcome: RequestResult['outcome'] | 'aborted'): void => {
         clearInterval(linkCheck)
-        signal?.removeEventListener('abort', abort)
+        unwatch()
         resolve(outcome)
       }
       const abort = (): void => {
@@ -193,7 +194,7 @@ export class Messages {
       const linkCheck = setInterval(() => {
         if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
       }, LINK_CHECK_MS)
-      signal?.addEventListener('abort', abort)
+      const unwatch = onAbort(signal, abort)
       const settle = ({ outcome }: RequestResult): void => {
         end(outcome)
       }

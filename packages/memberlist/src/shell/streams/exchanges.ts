@@ -2,6 +2,7 @@ import type { PeerEntry, StateEncoder, StreamRequest } from '../../core/index.ts
 import { channels } from '../../diagnostics.ts'
 import { MemberlistError, overloaded } from '../../errors.ts'
 import { LONGEST_TIMEOUT_MS, limits } from '../../limits.ts'
+import { onAbort } from '../../on-abort.ts'
 import { endpointText } from '../../transport/address.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint, StreamConnection } from '../../transport/transport.ts'
@@ -238,7 +239,7 @@ export class Exchanges {
     this.counters.opened++
     const stream = await this.parts.transport.dial(to, { timeoutMs, signal })
     const aborted = (): void => stream.destroy()
-    signal?.addEventListener('abort', aborted)
+    const unwatch = onAbort(signal, aborted)
     if (signal?.aborted) aborted()
     const limited = this.limiter.add(stream, false)
     try {
@@ -253,7 +254,7 @@ export class Exchanges {
       throw this.explain(error, to)
     } finally {
       this.limiter.remove(limited)
-      signal?.removeEventListener('abort', aborted)
+      unwatch()
     }
   }
 
