@@ -171,6 +171,7 @@ export type CheckerName =
   | 'messages-delivered'
   | 'replicas-converge'
   | 'topics-delivered'
+  | 'quiet'
 
 /** A scenario is plain JSON. Together with a seed, it describes a run completely. */
 export interface Scenario {

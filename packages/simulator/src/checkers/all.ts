@@ -8,6 +8,7 @@ import { incarnationsOnlyGrow } from './incarnations-only-grow.ts'
 import { messagesDelivered } from './messages-delivered.ts'
 import { noHealthyMemberFailed } from './no-healthy-member-failed.ts'
 import { noResurrection } from './no-resurrection.ts'
+import { quiet } from './quiet.ts'
 import { replicasConverge } from './replicas-converge.ts'
 import { topicsDelivered } from './topics-delivered.ts'
 
@@ -21,6 +22,7 @@ const makers: Readonly<Record<CheckerName, (world: World) => Checker>> = {
   'messages-delivered': messagesDelivered,
   'replicas-converge': replicasConverge,
   'topics-delivered': topicsDelivered,
+  quiet,
 }
 
 export const checkerNames = Object.keys(makers) as [CheckerName, ...CheckerName[]]

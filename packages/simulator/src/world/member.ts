@@ -40,6 +40,7 @@ export interface MemberWorld extends WatchWorld {
   readonly rules: Rules
   readonly security: PacketSecurity
   readonly registry: Registry
+  readonly sent: { streams: number }
   readonly streams: {
     ping(
       from: SimulatedMember,
@@ -298,7 +299,8 @@ export class SimulatedMember implements Effects {
       this.backlog.sends.push(() => this.openStream(request))
       return
     }
-    const { streams } = this.world
+    const { streams, sent } = this.world
+    if (request.kind === 'ping' || request.kind === 'push-pull') sent.streams++
     switch (request.kind) {
       case 'ping': {
         const { probe, message, timeoutMs } = request

@@ -69,6 +69,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
    * `LinkNode`, which a browser cannot load.
    */
   startTopic: ((member: SimulatedMember) => TopicMember) | undefined
+  /** How many packets the members have sent, and how many push/pulls and TCP probes they began. */
+  readonly sent = { packets: 0, streams: 0 }
   now = 0
   events = 0
   /**
@@ -92,7 +94,6 @@ export class World implements Checked, MemberWorld, TopicWorld {
   private readonly queue = new EventQueue<WorldEvent>()
   private readonly byHost = new Map<string, SimulatedMember>()
   private readonly byName = new Map<string, SimulatedMember>()
-  private packets = 0
 
   constructor({ scenario, seed, capacity, lengthMs, observe }: WorldOptions) {
     this.scenario = scenario
@@ -174,7 +175,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     const { network, hash, now } = this
     if (!network.takes()) return false
     this.recordPacket?.(bytes)
-    const id = this.packets++
+    const id = this.sent.packets++
     hash.word(1)
     hash.time(now)
     hash.word(from.index)
@@ -183,10 +184,12 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.measuring.traffic.packetOut(from.index, now, bytes.length)
     this.observe?.({ type: 'sent', at: now, id, from: from.index, to: to?.index ?? -1, bytes })
     if (to === undefined) return true
+    const queuedMs = network.lineOf(from.index, to.index)?.carry(now, bytes.length) ?? 0
     for (let left = network.copiesOfPacket(); left > 0; left--) {
       const event = new PacketEvent(id, from, to, bytes)
       const fate = network.fate(from.index, to.index, now)
-      if (fate === undefined) this.schedule(now + network.delayMs(from.index, to.index), event)
+      if (fate === undefined)
+        this.schedule(now + queuedMs + network.delayMs(from.index, to.index), event)
       else this.lost(event, fate)
     }
     return true

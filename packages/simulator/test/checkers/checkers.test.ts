@@ -82,6 +82,15 @@ const broken: Partial<Record<CheckerName, () => string[]>> = {
     violated(smallScenario([{ at: 0, do: 'publish', who: [0], everyMs: 500 }]), 5_200, (world) => {
       world.topicRecords[0].publishedAt.push(world.now)
     }),
+  // One member keeps changing its metadata.
+  quiet: () =>
+    violated(smallScenario([], { endsAfterMs: 160_000 }), 125_000, ({ members: [member] }) => {
+      for (let afterMs = 0; afterMs < 36_000; afterMs += 100) {
+        member.after(afterMs, () =>
+          member.running.updateMeta(member.now, Uint8Array.of(afterMs / 100)),
+        )
+      }
+    }),
   // Nothing carries messages.
   'messages-delivered': () =>
     violated(
@@ -104,6 +113,16 @@ describe("the simulator's checkers", () => {
       expect(broken[name]?.()).toEqual([name])
     },
   )
+
+  it('report that a cluster is not quiet if it keeps opening streams', { tags: 'slow' }, () => {
+    const spoil = ({ members: [member, other] }: World) => {
+      const request = { kind: 'push-pull', record: other.running.self.record } as const
+      for (let afterMs = 0; afterMs < 40_000; afterMs += 200) {
+        member.after(afterMs, () => member.openStream(request))
+      }
+    }
+    expect(violated(smallScenario([], { endsAfterMs: 160_000 }), 125_000, spoil)).toEqual(['quiet'])
+  })
 
   it('report no violation for a correct run', () => {
     const steps = [
