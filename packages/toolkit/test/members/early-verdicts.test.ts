@@ -114,6 +114,37 @@ describe('a false failure report', () => {
     },
   )
 
+  it('reaches only a process whose own tunnel restarts, and makes no job run twice', async () => {
+    const { world, all } = await deploy(3)
+    const [cutOff, ...others] = all
+    const runs = new Runs()
+    for (const each of all) runs.add(each)
+    await winners(all, 'first')
+    await world.advance(1_000)
+    const [itsEvents, theirEvents] = [eventsOf([cutOff]), eventsOf(others)]
+    // The tunnel refuses the process's own connections, and leaves those of the others unanswered.
+    for (const { machine } of others) {
+      const establish = machine.establish.bind(machine)
+      vi.spyOn(machine, 'establish').mockImplementation((request, to) =>
+        to.rejects ? 'timeout' : establish(request, to),
+      )
+    }
+    const restart = stopTunnel(cutOff)
+    const jobs = []
+    for (let tick = 0; tick < 8; tick++) {
+      jobs.push(winners(all, `job ${tick}`))
+      await world.advance(250)
+    }
+    expect(itsEvents.toSorted()).toEqual(others.map(({ name }) => `fail ${name}`).sort())
+    restart()
+    await world.advance(1_000)
+    expect(cutOff.cluster.members).toHaveLength(3)
+    await world.advance(15_000)
+    expect(theirEvents).toEqual([])
+    expect(await Promise.all(jobs)).toEqual(jobs.map(() => 1))
+    expect([runs.overlaps, runs.running.length, all.flatMap(recoveriesOf)]).toEqual([0, 1, []])
+  })
+
   it('is not confirmed merely because time passes while the observing process is paused', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
