@@ -155,14 +155,4 @@ export const platforms: Record<string, Scenario> = {
     ])
     assert.equal((await replica.call('self')).port, 8000)
   },
-
-  'Railway: a replica without a key says that it is alone': async (world) => {
-    const [host] = world.hosts(1)
-    const replica = await world.start(host, {
-      ...oneMachine,
-      RAILWAY_REPLICA_ID: '1',
-      RAILWAY_PRIVATE_DOMAIN: 'shop.internal',
-    })
-    await world.until('the setting is named', () => replica.reports('HEARSAY_KEY'))
-  },
 }

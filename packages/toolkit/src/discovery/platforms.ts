@@ -26,8 +26,8 @@ export interface Circumstances {
 
 /**
  * Chooses the discovery method for `join: 'auto'` from the environment.
- * @throws HearsayError ERR_DISCOVERY on Kubernetes, ECS, Heroku and serverless platforms, if
- * neither HEARSAY_JOIN nor a coordinator is set. Tests and `next build` are exempt.
+ * @throws HearsayError ERR_DISCOVERY on a hosting platform whose other replicas this process cannot
+ * find, unless a coordinator decides the claims. Tests and `next build` are exempt.
  */
 export function discover(
   environment: Environment,
@@ -47,101 +47,81 @@ export function discover(
   if (flyApp !== undefined) {
     return { by: 'addresses', addresses: [`${flyApp}.internal`], why: 'this is Fly.io' }
   }
-  // Check these platforms before Kubernetes, because they may run on Kubernetes and expose its
-  // environment variables.
-  for (const { platform, marker, nameVariable } of replicaPlatforms) {
-    if (environment[marker] === undefined) continue
-    const name = nameVariable && environment[nameVariable]
-    if (!name) return isolatedOn(platform, hasCoordinator ? SET_KEY : SET_KEY_AND_SOURCE)
-    if (!mayUseNetwork) return isolatedOn(platform, SET_KEY)
-    return { by: 'addresses', addresses: [name], why: `this is ${platform}` }
+  const platform = platforms.find(({ marker }) => environment[marker] !== undefined)
+  if (platform === undefined) return hasCoordinator ? byCoordinator : byMachine
+  const { name, nameVariable } = platform
+  const peers = nameVariable && environment[nameVariable]
+  if (peers && mayUseNetwork) return { by: 'addresses', addresses: [peers], why: `this is ${name}` }
+  if (hasCoordinator) {
+    const warning = `On ${name} this process cannot find other replicas, so only claims, singletons and locks span them. ${SET_KEY}. ${ALONE}`
+    return { ...byMachine, warning }
   }
-  for (const [variable, platform, advice] of platforms) {
-    if (environment[variable] === undefined) continue
-    if (hasCoordinator) return isolatedOn(platform, SET_KEY)
-    throw new HearsayError('ERR_DISCOVERY', `${platform} ${advice}`)
-  }
-  // Check the general hosting platforms last. A serverless platform that is built on one of them
-  // sets its variables too, and must be recognized first.
-  for (const [variable, platform] of hostingPlatforms) {
-    if (environment[variable] === undefined) continue
-    return isolatedOn(platform, hasCoordinator ? SET_KEY : SET_KEY_AND_SOURCE)
-  }
-  return hasCoordinator ? byCoordinator : byMachine
+  throw new HearsayError('ERR_DISCOVERY', `${name} ${peers ? NEEDS_KEY : platform.advice}`)
 }
 
 const byCoordinator = { by: 'coordinator', why: 'the coordinator lists the peers' } as const
 const byMachine = { by: 'machine', why: 'on this machine, in this checkout' } as const
 
-const SET_KEY = 'Set HEARSAY_KEY to the same key on all replicas'
-const SET_KEY_AND_SOURCE = `${SET_KEY}, and HEARSAY_JOIN or HEARSAY_COORDINATOR`
-
-function isolatedOn(platform: string, advice: string): DiscoveryPlan {
-  const warning =
-    `On ${platform} this process cannot find other replicas, so each of them runs alone. ` +
-    `${advice}. If there is only one replica, set \`join: []\`.`
-  return { ...byMachine, warning }
-}
-
-interface ReplicaPlatform {
-  readonly platform: string
-  /** An environment variable that only this platform sets. */
+interface Platform {
+  readonly name: string
+  /** An environment variable that the platform sets. */
   readonly marker: string
   /** The variable with a DNS name that lists all replicas. */
   readonly nameVariable?: string
+  /** Continues a sentence that begins with the platform's name. */
+  readonly advice: string
 }
 
-/**
- * Platforms that run replicas, and may offer a DNS name that lists them. If that name cannot be
- * used, we warn instead of throwing, because a single replica must start without any setting.
- */
-const replicaPlatforms: readonly ReplicaPlatform[] = [
-  { platform: 'Railway', marker: 'RAILWAY_REPLICA_ID', nameVariable: 'RAILWAY_PRIVATE_DOMAIN' },
-  { platform: 'Render', marker: 'RENDER', nameVariable: 'RENDER_DISCOVERY_SERVICE' },
-  { platform: 'Azure Container Apps', marker: 'CONTAINER_APP_REPLICA_NAME' },
-]
-
-/**
- * Hosting platforms that do not list their replicas. On these we warn instead of throwing, because
- * a single replica must start without any setting.
- */
-const hostingPlatforms: readonly (readonly [variable: string, platform: string])[] = [
-  ['CLOUD_RUN_WORKER_POOL', 'a Cloud Run worker pool'],
-  ['CLOUD_RUN_JOB', 'a Cloud Run job'],
-  ['GAE_INSTANCE', 'App Engine'],
-  ['WEBSITE_INSTANCE_ID', 'Azure App Service'],
-  ['NOMAD_ALLOC_ID', 'Nomad'],
-  ['CF_INSTANCE_GUID', 'Cloud Foundry'],
-]
-
+const SET_KEY = 'Set HEARSAY_KEY to the same key on all replicas'
+const ALONE = 'If there is only one replica, set `join: []`, or HEARSAY_JOIN=[].'
+const NEEDS_KEY = `lists the other replicas, but this process may not join them without a key. ${SET_KEY}. ${ALONE}`
+const UNLISTED =
+  'does not tell a replica where the others are, so each would run the same jobs. ' +
+  `${SET_KEY}, and HEARSAY_JOIN or HEARSAY_COORDINATOR. ${ALONE}`
 const SERVERLESS =
   'runs each request in a process that others cannot reach, so there is no cluster to join. ' +
   'Set `join: []` to run alone, or run this program on a server.'
 
-const platforms: readonly (readonly [string, string, string])[] = [
-  [
-    'KUBERNETES_SERVICE_HOST',
-    'Kubernetes',
-    'does not tell a pod where the others are. Make a headless Service for them with ' +
+/**
+ * A platform that is built on another one sets that one's variables too, so it must come first:
+ * Render and Railway before Kubernetes, and Azure Functions before App Service.
+ */
+const platforms: readonly Platform[] = [
+  { name: 'Railway', marker: 'RAILWAY_REPLICA_ID', nameVariable: 'RAILWAY_PRIVATE_DOMAIN', advice: UNLISTED },
+  { name: 'Render', marker: 'RENDER', nameVariable: 'RENDER_DISCOVERY_SERVICE', advice: UNLISTED },
+  { name: 'Azure Container Apps', marker: 'CONTAINER_APP_REPLICA_NAME', advice: UNLISTED },
+  {
+    name: 'Kubernetes',
+    marker: 'KUBERNETES_SERVICE_HOST',
+    advice:
+      'does not tell a pod where the others are. Make a headless Service for them with ' +
       '`publishNotReadyAddresses: true`, and set HEARSAY_JOIN to its name.',
-  ],
-  [
-    'ECS_CONTAINER_METADATA_URI_V4',
-    'ECS',
-    'does not tell a task where the others are. Turn on service discovery, and set HEARSAY_JOIN ' +
+  },
+  {
+    name: 'ECS',
+    marker: 'ECS_CONTAINER_METADATA_URI_V4',
+    advice:
+      'does not tell a task where the others are. Turn on service discovery, and set HEARSAY_JOIN ' +
       'to the name that it gives them.',
-  ],
-  [
-    'DYNO',
-    'Heroku',
-    'lets dynos reach each other only in a Private Space. There, set HEARSAY_JOIN to their DNS name. ' +
+  },
+  {
+    name: 'Heroku',
+    marker: 'DYNO',
+    advice:
+      'lets dynos reach each other only in a Private Space. There, set HEARSAY_JOIN to their DNS name. ' +
       'Elsewhere, set `join: []` to run alone.',
-  ],
-  ['AWS_LAMBDA_FUNCTION_NAME', 'AWS Lambda', SERVERLESS],
-  ['FUNCTIONS_WORKER_RUNTIME', 'Azure Functions', SERVERLESS],
-  ['VERCEL', 'Vercel', SERVERLESS],
-  ['NETLIFY', 'Netlify', SERVERLESS],
-  ['K_SERVICE', 'Cloud Run', SERVERLESS],
+  },
+  { name: 'AWS Lambda', marker: 'AWS_LAMBDA_FUNCTION_NAME', advice: SERVERLESS },
+  { name: 'Azure Functions', marker: 'FUNCTIONS_WORKER_RUNTIME', advice: SERVERLESS },
+  { name: 'Vercel', marker: 'VERCEL', advice: SERVERLESS },
+  { name: 'Netlify', marker: 'NETLIFY', advice: SERVERLESS },
+  { name: 'Cloud Run', marker: 'K_SERVICE', advice: SERVERLESS },
+  { name: 'Cloud Run', marker: 'CLOUD_RUN_WORKER_POOL', advice: UNLISTED },
+  { name: 'Cloud Run', marker: 'CLOUD_RUN_JOB', advice: UNLISTED },
+  { name: 'App Engine', marker: 'GAE_INSTANCE', advice: UNLISTED },
+  { name: 'Azure App Service', marker: 'WEBSITE_INSTANCE_ID', advice: UNLISTED },
+  { name: 'Nomad', marker: 'NOMAD_ALLOC_ID', advice: UNLISTED },
+  { name: 'Cloud Foundry', marker: 'CF_INSTANCE_GUID', advice: UNLISTED },
 ]
 
 /** Detects a test runner or a build, whose processes should not join those of other runs. */

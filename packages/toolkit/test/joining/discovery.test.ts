@@ -264,40 +264,49 @@ describe('the discovery settings', () => {
     { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
     { RENDER: 'true', RENDER_DISCOVERY_SERVICE: 'peers' },
   ])(
-    "use the hosting platform's DNS name if a gossip key is set, and warn if the key is missing: %j",
+    "use the hosting platform's DNS name if a gossip key is set, and refuse to start without one: %j",
     (environment) => {
       expect(settings({ key }, environment).discovery.addresses).toEqual(['peers'])
-      expect(sourcesOf(settings({}, environment))[0].warning).toContain('HEARSAY_KEY')
+      expect(() => settings({}, environment)).toThrow('may not join them without a key')
     },
   )
 
-  it('warn on Azure Container Apps, which has no DNS name for the replicas', () => {
-    const [source] = sourcesOf(settings({ key }, { CONTAINER_APP_REPLICA_NAME: 'shop-1' }))
-    expect(source.warning).toContain('HEARSAY_COORDINATOR')
-  })
-
-  it.each([
-    ['CLOUD_RUN_WORKER_POOL', 'a Cloud Run worker pool'],
-    ['CLOUD_RUN_JOB', 'a Cloud Run job'],
+  describe.each([
+    ['RAILWAY_REPLICA_ID', 'Railway'],
+    ['RENDER', 'Render'],
+    ['CONTAINER_APP_REPLICA_NAME', 'Azure Container Apps'],
+    ['CLOUD_RUN_WORKER_POOL', 'Cloud Run'],
+    ['CLOUD_RUN_JOB', 'Cloud Run'],
     ['GAE_INSTANCE', 'App Engine'],
     ['WEBSITE_INSTANCE_ID', 'Azure App Service'],
     ['NOMAD_ALLOC_ID', 'Nomad'],
     ['CF_INSTANCE_GUID', 'Cloud Foundry'],
-  ])(
-    'let a process start on the platform that sets %s, but warn if it has no way to discover peers',
-    (variable, platform) => {
-      const warningWith = (options, more = {}) =>
-        sourcesOf(settings(options, { [variable]: '1', ...more }))[0]?.warning
-      const coordinator = { HEARSAY_COORDINATOR: 'postgres://db' }
-      expect(warningWith({})).toContain(`On ${platform} this process cannot find other replicas`)
-      expect(warningWith({}, coordinator)).toContain('HEARSAY_KEY')
-      expect([warningWith({ key }, coordinator), warningWith({ join: [] })]).toEqual([
-        undefined,
-        undefined,
-      ])
-      expect(() => warningWith({}, { FUNCTIONS_WORKER_RUNTIME: 'node' })).toThrow('Azure Functions')
-    },
-  )
+  ])('on the platform that sets %s', (variable, platform) => {
+    const on = (options, more = {}) => settings(options, { [variable]: '1', ...more })
+    const coordinator = 'postgres://db'
+
+    it.each([{}, { key }])('refuse to start without a way to find the replicas: %j', (options) => {
+      const message = expect.stringContaining(`${platform} does not tell a replica`)
+      expect(() => on(options)).toThrow(expect.objectContaining({ code: 'ERR_DISCOVERY', message }))
+    })
+
+    it('let a single replica say that it is alone', () => {
+      expect(on({}, { HEARSAY_JOIN: '[]' }).discovery.by).toBe('nobody')
+    })
+
+    it('find the replicas through a coordinator', () => {
+      expect(on({ key, coordinator }).discovery.by).toBe('coordinator')
+    })
+
+    it('only warn of a missing key if a coordinator decides the claims', () => {
+      expect(sourcesOf(on({ coordinator }))[0].warning).toContain('HEARSAY_KEY')
+    })
+  })
+
+  it('name Azure Functions, and not the App Service that it is built on', () => {
+    const environment = { WEBSITE_INSTANCE_ID: '1', FUNCTIONS_WORKER_RUNTIME: 'node' }
+    expect(() => settings({}, environment)).toThrow('Azure Functions')
+  })
 
   it('warn while the temporary folder cannot be written', async () => {
     const home = join(mkdtempSync(join(tmpdir(), 'hearsay-')), 'tmp')
