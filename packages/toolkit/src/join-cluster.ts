@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from './cluster.ts'
 import type { JoinClusterOptions } from './config/settings.ts'
 
@@ -17,10 +16,12 @@ interface Joined {
 const shared = globalThis as { [key]?: Map<string, Joined>; [endedKey]?: Joined }
 shared[key] ??= new Map()
 const clusters = shared[key]
+const NO_OPTIONS: JoinClusterOptions = {}
 
 /**
  * Makes this process a member of a cluster and finds the others. A process joins once: further
- * calls return the same cluster, unless they ask for another `name`.
+ * calls return the same cluster, unless they ask for another `name`. They reject if they have an
+ * option that the first call lacked, or another value for one.
  *
  * ```ts
  * const cluster = await joinCluster()
@@ -32,11 +33,12 @@ const clusters = shared[key]
  * @throws HearsayError ERR_CONFIG, ERR_KEY, ERR_DISCOVERY, ERR_COORDINATOR, ERR_START,
  * ERR_NAME_TAKEN; nothing is left open then
  */
-export async function joinCluster(options: JoinClusterOptions = {}): Promise<Cluster> {
+export async function joinCluster(options: JoinClusterOptions = NO_OPTIONS): Promise<Cluster> {
   const name = nameOf(options)
+  const copy = captured(options, new Map()) as JoinClusterOptions
   const known = find(name)
   if (known !== undefined) {
-    warnOfOthers(options, known.options)
+    if (options !== NO_OPTIONS) (await implementation()).checkLaterCall(copy, known.options)
     return await known.cluster
   }
   const forget = (): void => {
@@ -45,7 +47,6 @@ export async function joinCluster(options: JoinClusterOptions = {}): Promise<Clu
     clusters.delete(name)
     shared[endedKey] = joined
   }
-  const copy = captured(options, new Map()) as JoinClusterOptions
   const joined: Joined = { cluster: open(copy, forget), options: copy }
   clusters.set(name, joined)
   joined.cluster.catch(forget)
@@ -59,8 +60,13 @@ export async function joinCluster(options: JoinClusterOptions = {}): Promise<Clu
  */
 export async function currentCluster(): Promise<Cluster> {
   const ended = shared[endedKey]
-  if (ended === undefined || find(nameOf({})) !== undefined) return await joinCluster()
+  if (ended === undefined || hasJoined({})) return await joinCluster()
   return await ended.cluster.catch(() => joinCluster(ended.options))
+}
+
+/** Whether a call of `joinCluster` with these options would return an existing cluster. */
+export function hasJoined(options: JoinClusterOptions): boolean {
+  return find(nameOf(options)) !== undefined
 }
 
 function nameOf(options: JoinClusterOptions | null): string {
@@ -90,26 +96,9 @@ function captured(value: unknown, copies: Map<unknown, object>): unknown {
   return copy
 }
 
-/**
- * Warns if a later `joinCluster` call passes different options than the first, because those
- * options are ignored. That is easy to miss, since an adapter may have made the first call.
- */
-function warnOfOthers(options: JoinClusterOptions, first: JoinClusterOptions): void {
-  const [given, before] = [options, first].map((each) =>
-    Object.fromEntries(Object.entries(each).filter(([, value]) => value !== undefined)),
-  )
-  const isGiven = Object.keys(given).some((option) => option !== 'name')
-  if (!isGiven || isDeepStrictEqual(given, before) || options.logger === false) return
-  const logger = options.logger ?? console
-  logger.warn(
-    'hearsay: joinCluster was called before with other options, and this process joins once. These ' +
-      `options are ignored: ${Object.keys(given).join(', ')}. Pass them to the first call, before anything ` +
-      'else that uses hearsay.',
-  )
+async function open(options: JoinClusterOptions, forget: () => void): Promise<Cluster> {
+  return await (await implementation()).startOnNodejs(options, forget)
 }
 
 /** Loads the implementation on first use, so that importing this package is cheap. */
-async function open(options: JoinClusterOptions, forget: () => void): Promise<Cluster> {
-  const { startOnNodejs } = await import('./start-on-nodejs.ts')
-  return await startOnNodejs(options, forget)
-}
+const implementation = () => import('./start-on-nodejs.ts')

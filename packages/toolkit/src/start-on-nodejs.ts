@@ -4,7 +4,6 @@ import type { Cluster } from './cluster.ts'
 import { HearsayError } from './common/errors.ts'
 import { checkOptions } from './config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
-import { confirmLoopback } from './discovery/loopback.ts'
 import { Shutdown } from './node/lifecycle/shutdown.ts'
 import { lacksBroadcastChannel } from './runtime/deno.ts'
 import { onWorker } from './runtime/member/member-thread.ts'
@@ -12,6 +11,8 @@ import { nodeRuntime } from './runtime/node-runtime.ts'
 import { watchOtherThreads } from './runtime/other-threads.ts'
 import { watchProcessEnd } from './runtime/process-end.ts'
 import { startOnRuntime } from './start-on-runtime.ts'
+
+export { checkLaterCall } from './config/later-call.ts'
 
 /**
  * Starts a cluster on Node's own runtime.
@@ -27,13 +28,10 @@ export function startOnNodejs(options: JoinClusterOptions, leaving: () => void):
 async function open(options: JoinClusterOptions, leaving: () => void): Promise<Cluster> {
   checkOptions(options)
   const settings = clusterSettings(options)
-  await confirmLoopback(settings.loopbackNames)
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
   const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
   if (problem !== undefined) {
-    // Refuse to start on a Deno without BroadcastChannel. That breaks no working application,
-    // because releases 0.3 and 0.4 already crashed there at the start. On other outdated runtimes a
-    // single process works, so we only warn.
+    // A Deno without BroadcastChannel would crash. On other outdated runtimes a single process works.
     if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
     settings.logger.warn(problem)
   }

@@ -151,11 +151,6 @@ export interface ClusterSettings {
   readonly meta: object
   readonly minimum: number
   readonly hosts: readonly string[]
-  /**
-   * Host names to check at startup. Without a gossip key or `insecure`, they must resolve to
-   * loopback addresses.
-   */
-  readonly loopbackNames: readonly string[]
   readonly port: number | undefined
   readonly advertise: JoinClusterOptions['advertise']
   readonly linkPort: number | undefined
@@ -202,7 +197,7 @@ export function clusterSettings(
   const defaultHosts = isOnNetwork ? ['::', '0.0.0.0'] : ['127.0.0.1']
   const hosts = bind.host === undefined ? defaultHosts : [bind.host]
   const joinAddresses = discovery.by === 'addresses' ? discovery.addresses : []
-  const loopbackNames = mayUseNetwork ? [] : checkLoopback([...joinAddresses, ...hosts])
+  if (!mayUseNetwork) checkLoopback(joinAddresses, hosts)
   // With a coordinator, we must publish our address before we know any peer. So we cannot derive it
   // from the route to a peer, as we normally do. On Fly.io, the environment supplies the address.
   const flyAddress =
@@ -235,7 +230,6 @@ export function clusterSettings(
     meta: given.meta ?? readMeta(environment['HEARSAY_META'] ?? ''),
     minimum: minimumOf(given.minimum ?? environment['HEARSAY_MINIMUM']),
     hosts,
-    loopbackNames,
     port: readPort('`bind.port`', bind.port),
     advertise: advertise.host === undefined && advertise.port === undefined ? undefined : advertise,
     linkPort: readPort(

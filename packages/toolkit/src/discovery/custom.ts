@@ -1,6 +1,6 @@
 import { endpointText } from '@hearsay/memberlist/internal'
 import type { Discovery, JoinAddress, Lookup } from './discovery.ts'
-import { checkLoopback, confirmLoopback } from './loopback.ts'
+import { checkLoopback } from './loopback.ts'
 
 export function isAddressList(given: unknown): given is readonly JoinAddress[] {
   const isAddress = (each: unknown): boolean =>
@@ -26,7 +26,7 @@ export function customSource(lookup: Lookup, mayUseNetwork: boolean): Discovery 
       if (!isAddressList(answer))
         throw new TypeError("the result must be a list such as ['10.0.0.5']")
       const addresses = answer.map(addressText)
-      if (!mayUseNetwork) await confirmLoopback(checkLoopback(addresses))
+      if (!mayUseNetwork) checkLoopback(addresses)
       return addresses
     },
   }

@@ -72,19 +72,6 @@ describe('joinCluster', () => {
     expect(messages).toEqual([])
   })
 
-  it('warns if a later call passes different options', async () => {
-    const warnings: string[] = []
-    const logger = { info: () => undefined, warn: (text: string) => warnings.push(text) }
-    const first = { ...here, logger, minimum: 1 }
-    const one = await join(first)
-    expect(await joinCluster(first)).toBe(one)
-    expect(await joinCluster()).toBe(one)
-    expect(await joinCluster({ ...first, key: undefined })).toBe(one)
-    expect(warnings).toEqual([])
-    expect(await joinCluster({ logger, minimum: 3 })).toBe(one)
-    expect(warnings).toEqual([expect.stringContaining('are ignored: logger, minimum.')])
-  })
-
   it('warns when a process of another app makes contact, unless the `join` list is empty', async () => {
     const warnings: string[] = []
     const loggerOf = (name: string) => ({

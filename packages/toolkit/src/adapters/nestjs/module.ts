@@ -15,7 +15,7 @@ import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import type { JoinClusterOptions } from '../../config/settings.ts'
-import { joinCluster } from '../../join-cluster.ts'
+import { hasJoined, joinCluster } from '../../join-cluster.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { isServer } from '../../runtime/servers/servers.ts'
 import { checkHost } from '../support/check-host.ts'
@@ -81,7 +81,8 @@ export class HearsayModule
       const given = await useFactory.apply(options, injected)
       // Keep all own properties, so that joinCluster can reject a misspelt option.
       const all = { ...given, ...calls.copy('joinCluster', given) }
-      return await joinCluster({ ...all, logger: given.logger ?? nestLogger() })
+      const logger = given.logger ?? (hasJoined(given) ? undefined : nestLogger())
+      return await joinCluster({ ...all, logger })
     }
     return {
       module: HearsayModule,
