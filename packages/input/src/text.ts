@@ -1,10 +1,8 @@
-import { MemberlistError } from '@hearsay/memberlist'
-import { encodingOf } from '@hearsay/memberlist/internal'
+import { encodingOf, unknownEncoding } from '@hearsay/memberlist/internal'
 
 /**
- * Decodes UTF-8 or UTF-16 text. Without a byte order mark, UTF-16 is recognized by a zero byte in
- * the first character. Invalid text is rejected, because guessing another encoding could silently
- * change names and values.
+ * Decodes UTF-8, or UTF-16 with a byte order mark. Other text is rejected, because guessing its
+ * encoding could silently change names and values.
  */
 export class TextReader {
   private readonly source: string
@@ -25,15 +23,12 @@ export class TextReader {
         this.head = bytes
         return ''
       }
-      this.decoder = new TextDecoder(encodingOf(bytes), { fatal: true })
+      this.decoder = new TextDecoder(encodingOf(bytes, this.source), { fatal: true })
     }
     try {
       return this.decoder.decode(bytes, { stream: !isLast })
     } catch {
-      throw new MemberlistError(
-        'ERR_CONFIG',
-        `${this.source} is neither UTF-8 nor UTF-16 (perhaps Latin-1); save it as UTF-8.`,
-      )
+      throw unknownEncoding(this.source)
     }
   }
 }

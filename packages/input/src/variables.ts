@@ -1,5 +1,3 @@
-import { parseJoinAddress } from '@hearsay/memberlist/internal'
-
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
@@ -54,27 +52,6 @@ export function splitPairs(text: string): string[] {
   if (items.every((item) => /^[\w.-]+=[^=]*$/.test(item))) return items
   const parts = text.split(',').flatMap((part) => part.trim() || [])
   return parts.every((part) => /^[\w.-]+=/.test(part)) ? parts : [text]
-}
-
-export function withoutScheme(address: string): string {
-  return address.replace(/^(?:tcp|udp):\/\/([^/]*)\/?$/i, '$1')
-}
-
-/**
- * Normalizes an address for `join`. Returns undefined if it is neither an IP address nor a valid
- * host name.
- */
-export function cleanJoinAddress(text: string): string | undefined {
-  const address = withoutScheme(text.trim())
-  try {
-    const { host, kind } = parseJoinAddress(address, 0)
-    const isName = host.length <= 254 && /^(?:[\p{L}\p{M}\p{N}_-]{1,63}(?:\.|$))+$/u.test(host)
-    // A host name needs more than digits and dots. Otherwise a mistyped IPv4 address or a lone port
-    // would pass as a name.
-    return kind === 'literal' || (isName && /[^\d.]/.test(host)) ? address : undefined
-  } catch {
-    return undefined
-  }
 }
 
 function unquoted(text: string): string {

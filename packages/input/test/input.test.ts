@@ -1,14 +1,18 @@
+import { parseJoinAddress } from '@hearsay/memberlist/internal'
 import { describe, expect, it } from 'vitest'
 import { needs } from '../../../test/support/platform.ts'
+import { cleanAddress, cleanJoinAddress } from '../src/address.ts'
 import { readInputFile } from '../src/file.ts'
 import { parseJsonInput } from '../src/json.ts'
 import { decodeText, TextReader } from '../src/text.ts'
-import { cleanJoinAddress, splitPairs } from '../src/variables.ts'
+import { splitPairs } from '../src/variables.ts'
 
-describe.each(['', '\uFEFF'])('TextReader (byte order mark: %j)', (mark) => {
+describe('TextReader', () => {
+  const mark = '\uFEFF'
   const text = '{"café": "🌍"}'
   it.each([
-    ['UTF-8', Buffer.from(mark + text)],
+    ['UTF-8', Buffer.from(text)],
+    ['UTF-8 with a mark', Buffer.from(mark + text)],
     ['UTF-16LE', Buffer.from(mark + text, 'utf16le')],
     ['UTF-16BE', Buffer.from(mark + text, 'utf16le').swap16()],
   ])('decodes %s correctly, no matter where the input is split into chunks', (_, bytes) => {
@@ -17,6 +21,13 @@ describe.each(['', '\uFEFF'])('TextReader (byte order mark: %j)', (mark) => {
       expect(reader.read(bytes.subarray(0, at)) + reader.read(bytes.subarray(at), true)).toBe(text)
     }
   })
+})
+
+it.each([
+  ['LE', Buffer.from('{}', 'utf16le')],
+  ['BE', Buffer.from('{}', 'utf16le').swap16()],
+])('decodeText rejects UTF-16%s without a byte order mark', (_, bytes) => {
+  expect(() => decodeText(bytes, 'file')).toThrow('save it as UTF-8')
 })
 
 it('decodeText rejects Latin-1, even if only the last byte is invalid', () => {
@@ -64,3 +75,18 @@ it.each([
 ])('cleanJoinAddress returns the valid address %s unchanged', (address) =>
   expect(cleanJoinAddress(address)).toBe(address),
 )
+
+describe.each([
+  ['tcp://10.0.0.5:80/', '10.0.0.5'],
+  [' [10.0.0.5]:80 ', '10.0.0.5'],
+  ['[db]:000080', 'db'],
+  ['bücher.de:80', 'bücher.de'],
+  ['127.1:80', '127.1'],
+  ['udp://[fe80::1%eth0]:80', 'fe80::1%eth0'],
+])('the address %j', (text, host) => {
+  it('can be listened on', () => expect(cleanAddress(text)).toEqual({ host, port: 80 }))
+  it('can be joined by the library', () =>
+    expect(parseJoinAddress(text, 1)).toMatchObject({ host, port: 80 }))
+  it('can be joined by the toolkit and the agent', () =>
+    expect(parseJoinAddress(cleanJoinAddress(text) ?? '', 1)).toMatchObject({ host, port: 80 }))
+})

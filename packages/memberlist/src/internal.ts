@@ -9,7 +9,7 @@ export { backoff } from './backoff.ts'
 export { type CancelTimer, type Clock, realTimers, systemClock, within } from './clock.ts'
 export { resolveSettings } from './config.ts'
 export { attached, detached } from './context.ts'
-export { encodingOf } from './encoding.ts'
+export { encodingOf, unknownEncoding } from './encoding.ts'
 export { heapLimit } from './heap.ts'
 export { LONGEST_TIMEOUT_MS } from './limits.ts'
 export { loadFailure } from './load-failure.ts'
@@ -25,7 +25,14 @@ export { closingOnFailure, DEFAULT_PORT } from './shell/setup/preparation.ts'
 export { endpointText } from './transport/address.ts'
 export { advertiseHost, ownAddresses } from './transport/advertise.ts'
 export { listen } from './transport/bind.ts'
-export { parseJoinAddress } from './transport/join-address.ts'
+export {
+  type GivenAddress,
+  parseAddress,
+  parseJoinAddress,
+  parsePort,
+  withoutScheme,
+} from './transport/join-address.ts'
 export { localFailure } from './transport/local-failure.ts'
 export { checkServerIdentity } from './transport/tcp/server-identity.ts'
 export { printWarning, reasonOf } from './user-errors.ts'
+export { decodeKey, KEY_LENGTHS, keyId, keyReading } from './wire/secret-key.ts'

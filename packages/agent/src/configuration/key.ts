@@ -1,6 +1,7 @@
-import { createHash } from 'node:crypto'
-import { decodeKey, KEY_LENGTHS } from '@hearsay/input'
+import { decodeKey, KEY_LENGTHS } from '@hearsay/memberlist/internal'
 import { Refusal } from './refusal.ts'
+
+export { keyId } from '@hearsay/memberlist/internal'
 
 const takes = '16, 24 or 32 bytes in base64 or hexadecimal (`hearsay keygen` makes one)'
 
@@ -17,8 +18,4 @@ export function readKey(text: string): Uint8Array {
 
 export function keyText(key: Uint8Array): string {
   return Buffer.from(key).toString('base64')
-}
-
-export function keyId(key: Uint8Array): string {
-  return createHash('sha256').update(key).digest('hex').slice(0, 16)
 }

@@ -191,7 +191,7 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
   for await (const chunk of chunks) {
     // Detect the encoding from the byte order mark, because Windows PowerShell converts redirected
     // output to UTF-16.
-    decoder ??= new TextDecoder(encodingOf(chunk))
+    decoder ??= new TextDecoder(encodingOf(chunk, 'The file'))
     const lines = decoder.decode(chunk, { stream: true }).split('\n')
     lines[0] = rest + (lines[0] ?? '')
     rest = lines.pop() ?? ''

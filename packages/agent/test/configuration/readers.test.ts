@@ -14,6 +14,7 @@ describe('An address', () => {
     ['::1', { host: '::1', port: undefined }],
     ['[::1]', { host: '::1', port: undefined }],
     ['[fe80::1]:7946', { host: 'fe80::1', port: 7_946 }],
+    ['[10.0.0.5]:1', { host: '10.0.0.5', port: 1 }],
     ['db-3.example.net:80', { host: 'db-3.example.net', port: 80 }],
   ])('such as %s is split into host and port', (text, expected) => {
     expect(readAddress(text)).toEqual(expected)
@@ -29,7 +30,6 @@ describe('An address', () => {
     '10.0.0.5:1e3',
     '999.1.1.1',
     '10.0.0',
-    '[10.0.0.5]:1',
     '[::1',
     '::1]:7946',
     'a b',

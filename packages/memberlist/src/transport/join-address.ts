@@ -16,56 +16,67 @@ export interface JoinAddress {
   readonly kind: 'literal' | 'name' | 'service'
 }
 
+/** A host as it was written, without brackets, and the port if one was given. */
+export interface GivenAddress {
+  readonly host: string
+  readonly port?: number
+}
+
 /**
- * Parses a join address, which has one of these forms:
+ * Parses an address, which may begin with `tcp://` or `udp://`, and has one of these forms:
  *
- *     [name "/"] host [":" port]        host, host:7946, db-3/10.0.0.2, db-3/host:7946
- *     [name "/"] "[" host "]" [":" port]    for IPv6, but any host is allowed, as in Go
- *     [name "/"] IPv6                   without brackets there is no room for a port
- *     [name "/"] "_" service "._tcp." domain    the port comes from the SRV record
- *     [name "/"] "_" service "._udp." domain    likewise
+ *     host [":" port]
+ *     "[" host "]" [":" port]    for IPv6, but any host is allowed, as in Go
+ *     IPv6                       without brackets there is no room for a port
  *
+ * @returns the address, or the reason why the text is none. A port outside `minPort` to 65535 is
+ * such a reason.
+ */
+export function parseAddress(given: string, minPort = 0): GivenAddress | string {
+  const text = withoutScheme(given)
+  const isBracketed = text.startsWith('[')
+  if (isBracketed && !text.includes(']')) return 'the closing bracket is missing'
+  const parts = (isBracketed ? /^\[([^\]]*)\](?::(.*))?$/s : /^([^:]*):([^:]*)$/).exec(text)
+  if (isBracketed && parts === null) return 'only a port can follow the bracket'
+  const host = parts?.[1] ?? text
+  const digits = parts?.[2]
+  if (host === '') return 'the host is empty'
+  if (host.includes(':') && canonicalHost(host) === undefined) {
+    return `"${shown(host)}" is not an IPv6 address`
+  }
+  if (digits === undefined) return { host }
+  const port = parsePort(digits) ?? -1
+  return port >= minPort
+    ? { host, port }
+    : `the port must be a whole number from ${minPort} to 65535`
+}
+
+export function parsePort(digits: string): number | undefined {
+  return /^\d+$/.test(digits) && Number(digits) <= 65_535 ? Number(digits) : undefined
+}
+
+export function withoutScheme(address: string): string {
+  return address.trim().replace(/^(?:tcp|udp):\/\/([^/]*)\/?$/i, '$1')
+}
+
+/**
+ * Parses `[name "/"] address`, as in `db-3/10.0.0.2:7946`. A host such as `_gossip._tcp.example` or
+ * `_gossip._udp.example` takes its port from its SRV record.
  * @throws MemberlistError ERR_ADDRESS
  */
-export function parseJoinAddress(text: string, defaultPort: number): JoinAddress {
+export function parseJoinAddress(given: string, defaultPort: number): JoinAddress {
+  const text = withoutScheme(given)
   const slash = text.indexOf('/')
   const name = slash < 0 ? undefined : text.slice(0, slash)
-  if (name === '') throw malformed(text, 'the name before the slash is empty')
-  const { host, port } = splitPort(text, text.slice(slash + 1))
-  if (host === '') throw malformed(text, 'the host is empty')
+  if (name === '') throw malformed(given, 'the name before the slash is empty')
+  const address = parseAddress(text.slice(slash + 1), 1)
+  if (typeof address === 'string') throw malformed(given, address)
+  const { host, port = defaultPort } = address
   const literal = canonicalHost(host)
-  if (literal !== undefined) {
-    return { name, host: literal, port: port ?? defaultPort, kind: 'literal' }
-  }
-  if (host.includes(':')) throw malformed(text, `"${shown(host)}" is not an IPv6 address`)
-  if (!/^_[^.]+\._(tcp|udp)\../i.test(host)) {
-    return { name, host, port: port ?? defaultPort, kind: 'name' }
-  }
-  if (port !== undefined) {
-    throw malformed(text, 'a service name takes its port from its SRV record')
-  }
-  return { name, host, port: defaultPort, kind: 'service' }
-}
-
-function splitPort(text: string, rest: string): { host: string; port: number | undefined } {
-  if (rest.startsWith('[')) {
-    const bracket = rest.indexOf(']')
-    const host = rest.slice(1, bracket)
-    const after = rest.slice(bracket + 1)
-    if (bracket < 0) throw malformed(text, 'the closing bracket is missing')
-    if (after === '') return { host, port: undefined }
-    if (!after.startsWith(':')) throw malformed(text, 'only a port can follow the bracket')
-    return { host, port: parsePort(text, after.slice(1)) }
-  }
-  const colon = rest.indexOf(':')
-  if (colon < 0 || colon !== rest.lastIndexOf(':')) return { host: rest, port: undefined }
-  return { host: rest.slice(0, colon), port: parsePort(text, rest.slice(colon + 1)) }
-}
-
-function parsePort(text: string, digits: string): number {
-  const port = /^[0-9]{1,5}$/.test(digits) ? Number(digits) : 0
-  if (port > 0 && port < 65_536) return port
-  throw malformed(text, 'the port must be a whole number from 1 to 65535')
+  if (literal !== undefined) return { name, host: literal, port, kind: 'literal' }
+  if (!/^_[^.]+\._(tcp|udp)\../i.test(host)) return { name, host, port, kind: 'name' }
+  if (address.port === undefined) return { name, host, port, kind: 'service' }
+  throw malformed(given, 'a service name takes its port from its SRV record')
 }
 
 function malformed(text: string, why: string): MemberlistError {

@@ -72,7 +72,8 @@ async function resolveParsed(
         // Amazon ECS publishes SRV records under an ordinary host name that has no A or AAAA
         // records. So we try SRV for an unknown name, provided that it has a dot and was given
         // without a port.
-        const mayBeService = host.includes('.') && text.endsWith(host) && isUnknownName(error)
+        const hasPort = parseJoinAddress(text, 0).port > 0
+        const mayBeService = host.includes('.') && !hasPort && isUnknownName(error)
         if (mayBeService) await resolveService(found, host, resolver, signal).catch(() => undefined)
         if (found.size === 0) throw error
         return []

@@ -1,25 +1,58 @@
 import { Buffer } from 'node:buffer'
+import { createHash } from 'node:crypto'
 import { MemberlistError } from '../errors.ts'
 
-const KEY_BYTES = [16, 24, 32]
+/** The lengths of a key for AES-128, AES-192 and AES-256, in bytes. */
+export const KEY_LENGTHS: readonly number[] = [16, 24, 32]
+
+/** 32 hexadecimal digits are also base64 for 24 bytes, which is how Go programs read them. */
+const TWO_READINGS = /^[\da-f]{32}$/i
+
+/** The ids of the keys whose text had two readings. */
+const ambiguousIds = new Set<string>()
 
 /**
- * Reads a gossip key. A string must be exact base64, because Node's decoder skips invalid
- * characters and would turn many a passphrase into a key. The error never contains the value.
+ * Decodes a gossip key from hexadecimal, base64 or base64url, and returns undefined for any other
+ * text. The caller checks the length. A text with two readings counts as hexadecimal, because only
+ * one random 24-byte key in 2^49 looks like that.
+ */
+export function decodeKey(given: string): Uint8Array | undefined {
+  const text = given.trim()
+  if (!/^[\w+/-]*={0,2}$/.test(text)) return undefined
+  const isHex = /^[\da-f]+$/i.test(text) && KEY_LENGTHS.includes(text.length / 2)
+  const key = Uint8Array.from(Buffer.from(text, isHex ? 'hex' : 'base64'))
+  if (TWO_READINGS.test(text)) ambiguousIds.add(keyId(key))
+  return key
+}
+
+/** The id by which `hearsay keys list` shows a gossip key. It does not reveal the key. */
+export function keyId(key: Uint8Array): string {
+  return createHash('sha256').update(key).digest('hex').slice(0, 16)
+}
+
+/** Returns a sentence to append to a key mismatch, if `decodeKey` chose a reading for these keys. */
+export function keyReading(keyIds: readonly string[] = []): string {
+  return keyIds.some((id) => ambiguousIds.has(id))
+    ? ' A key of 32 hexadecimal digits was read as 16 bytes here, but Go programs read such text as base64.'
+    : ''
+}
+
+/**
+ * Reads the library's key. Its text must be exact, because many a passphrase is loose base64. It
+ * must also have one reading, because the peers may be Go programs. The error omits the value.
  * @throws MemberlistError ERR_KEY
  */
 export function keyBytes(given: Uint8Array | string, name = 'secretKey'): Uint8Array {
   if (given instanceof Uint8Array) return given
-  // A key that was read from a file usually ends with a line break.
   const text = typeof given === 'string' ? given.trim() : ''
-  const key = Buffer.from(text, 'base64')
-  // Refuse a hexadecimal key. 32 hex digits are valid base64 too, but the agent reads them as
-  // hexadecimal, so the same text would give two different keys.
-  const isBase64 = key.toString('base64') === text && !/^[\da-f]+$/i.test(text)
-  if (isBase64 && KEY_BYTES.includes(key.length)) return key
-  throw new MemberlistError(
-    'ERR_KEY',
-    `${name} must be 16, 24 or 32 bytes, as a Uint8Array or in base64; \`openssl rand -base64 32\` makes such a key.`,
-    { data: { name, expected: [...KEY_BYTES] } },
-  )
+  const isAmbiguous = TWO_READINGS.test(text)
+  const key = Buffer.from((isAmbiguous ? undefined : decodeKey(text)) ?? [])
+  const isExact = key.toString('base64') === text || key.toString('hex') === text.toLowerCase()
+  if (isExact && KEY_LENGTHS.includes(key.length)) return key
+  const problem = isAmbiguous
+    ? "reads as both hexadecimal and base64. Pass its bytes, such as Buffer.from(key, 'hex')."
+    : 'must be 16, 24 or 32 bytes, as a Uint8Array or in base64; `openssl rand -base64 32` makes such a key.'
+  throw new MemberlistError('ERR_KEY', `${name} ${problem}`, {
+    data: { name, expected: [...KEY_LENGTHS] },
+  })
 }

@@ -16,6 +16,8 @@ describe('parseJoinAddress', () => {
     ['[::1]:80', undefined, '::1', 80, 'literal'],
     ['[fe80::1%eth0]:80', undefined, 'fe80::1%eth0', 80, 'literal'],
     ['::ffff:10.0.0.1', undefined, '10.0.0.1', 7946, 'literal'],
+    ['tcp://10.0.0.1:80', undefined, '10.0.0.1', 80, 'literal'],
+    [' UDP://db/\n', undefined, 'db', 7946, 'name'],
     ['db', undefined, 'db', 7946, 'name'],
     ['db.example:80', undefined, 'db.example', 80, 'name'],
     ['999.0.0.1', undefined, '999.0.0.1', 7946, 'name'],

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseJsonInput, readInputFile } from '@hearsay/input'
-import { encodingOf } from '@hearsay/memberlist/internal'
+import { encodingOf, unknownEncoding } from '@hearsay/memberlist/internal'
 
 const MAX_PACKAGE_BYTES = 8 * 1_048_576
 
@@ -72,9 +72,9 @@ function packageName(file: string): string | undefined {
   const bytes = readInputFile(file, MAX_PACKAGE_BYTES)
   // Decode leniently: only the name matters, so an `author` field in Latin-1 must not cause an
   // error.
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
+  const text = new TextDecoder(encodingOf(bytes, file)).decode(bytes)
   const { name } = Object(parseJsonInput(text, file)) as { name?: unknown }
   if (typeof name !== 'string' || name === '') return undefined
-  if (name.includes('\uFFFD')) throw new Error(`The name in ${file} is neither UTF-8 nor UTF-16.`)
+  if (name.includes('\uFFFD')) throw unknownEncoding(`The name in ${file}`)
   return name
 }

@@ -1,27 +1,19 @@
 import {
+  cleanAddress,
   cleanEnvironment,
   cleanJoinAddress,
-  decodeKey,
   isServiceLink,
-  KEY_LENGTHS,
   parseJsonInput,
   printable,
   splitList,
   splitPairs,
-  withoutScheme,
 } from '@hearsay/input'
 import type { Settings } from '@hearsay/memberlist'
 import { settingDefinitions } from '@hearsay/memberlist'
-import { shown } from '@hearsay/memberlist/internal'
+import { decodeKey, type GivenAddress, KEY_LENGTHS, shown } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 
-// Parsers for options and environment variables that are given as text. The agent reads some of the
-// same variables, such as HEARSAY_KEY, with its own parsers.
-
-export interface Address {
-  readonly host?: string
-  readonly port?: number
-}
+// Reads the options and environment variables that are given as text.
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -69,13 +61,11 @@ export function isObject(value: unknown): value is object {
 }
 
 /** Parses `HOST` or `HOST:PORT`. An IPv6 address needs brackets if a port follows. */
-export function readAddress(variable: string, given: string | undefined): Address {
+export function readAddress(variable: string, given: string | undefined): Partial<GivenAddress> {
   if (given === undefined || given === '') return {}
-  const match = /^(?:\[([^\]]+)\]|([^:]+|[^:]*:[^:]*:.*))(?::(\d+))?$/.exec(withoutScheme(given))
-  const host = match?.[1] ?? match?.[2]
-  if (host === undefined) return refuse(variable, 'HOST or HOST:PORT', given)
-  const port = readPort(variable, match?.[3])
-  return { host, ...(port !== undefined && { port }) }
+  return (
+    cleanAddress(given) ?? refuse(variable, 'HOST or HOST:PORT with a port from 0 to 65535', given)
+  )
 }
 
 /**

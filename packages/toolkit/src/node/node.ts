@@ -1,5 +1,6 @@
 import { isLoopback } from '@hearsay/input'
 import type { Memberlist } from '@hearsay/memberlist'
+import { keyId } from '@hearsay/memberlist/internal'
 import {
   type LinkNode,
   type LinkNodeOptions,
@@ -8,7 +9,6 @@ import {
 } from '@hearsay/memberlist/links'
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
-import { keyId } from '../common/key-id.ts'
 import { Condition, every, sleep, within } from '../common/timing.ts'
 import { defaultTimeouts, type Logger } from '../config/settings.ts'
 import type { Bye, OpenRequest, PlainMember } from '../runtime/member/messages.ts'

@@ -1,3 +1,4 @@
+import { keyReading } from '@hearsay/memberlist/internal'
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { namesText } from '../../output/names-text.ts'
 import { steps } from './advice.ts'
@@ -101,11 +102,12 @@ function unreadableSenders(snapshot: Snapshot): VerdictJson[] {
 function mismatchHere(snapshot: Snapshot, own: readonly Mismatch[]): VerdictJson {
   const { self } = snapshot
   const [{ kind, host, text }] = own
+  const reading = kind === 'key' ? keyReading(snapshot.reports.get(self)?.keyIds) : ''
   const about = {
     code: 'wrong-key' as const,
     subject: kind,
     text: `This member has another gossip ${kind} than ${namesText(own.map((each) => each.host))}.`,
-    why: `${text} Until then ${self} is alone.`,
+    why: `${text} Until then ${self} is alone.${reading}`,
     members: [self],
     steps:
       kind === 'label' ? steps.ownLabel(infoOf(snapshot, self)) : steps.key(undefined, { host }),

@@ -1,5 +1,5 @@
 import type { JoinOutcome } from '@hearsay/memberlist'
-import { type Mismatch, wasTurnedAway } from '@hearsay/memberlist/internal'
+import { keyId, keyReading, type Mismatch, wasTurnedAway } from '@hearsay/memberlist/internal'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { hasRealPeer, onRealPeer } from './real-peers.ts'
 
@@ -57,7 +57,7 @@ export class JoinRefusal {
       do {
         const mismatch = await this.find(await join())
         if (mismatch === undefined || this.isOver()) return
-        this.state = { is: 'refused', text: textOf(mismatch) }
+        this.state = { is: 'refused', text: textOf(mismatch, this.list.keyring?.keys.map(keyId)) }
         warn(this.state.text)
         await this.outlast(mismatch)
       } while (!this.isOver())
@@ -96,10 +96,10 @@ function pause(durationMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, durationMs).unref())
 }
 
-function textOf({ address, kind }: Mismatch): string {
+function textOf({ address, kind }: Mismatch, keyIds: readonly string[] | undefined): string {
   const remedy =
     kind === 'key'
-      ? "Restart this agent with that member's key, or switch to it with `hearsay keys add`, `keys use` and `keys remove`."
+      ? `Restart this agent with that member's key, or switch to it with \`hearsay keys add\`, \`keys use\` and \`keys remove\`.${keyReading(keyIds)}`
       : "Restart this agent with that member's label, or without one if it has none."
   return (
     `The member at ${address} does not share this agent's gossip ${kind}, so this agent cannot join it or copy its data. ${remedy} ` +

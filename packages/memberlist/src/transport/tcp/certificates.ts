@@ -104,6 +104,7 @@ async function readPem<Parsed>(
     const pem = await readText(file)
     if (pem !== undefined) return [pem, parse(pem)]
   } catch (cause) {
+    if (cause instanceof MemberlistError) throw cause
     throw refusal(`cannot be read as a PEM file: ${systemCode(cause)}`, cause)
   }
   throw refusal(`is larger than the limit of ${MAX_PEM_MIB} MiB`)
@@ -119,7 +120,9 @@ async function readText(file: string): Promise<string | undefined> {
   if (bytes.length > maxBytes) return undefined
   // Remove all byte order marks. Concatenated files may have several, and OpenSSL skips a PEM block
   // that follows such a mark.
-  return new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll('\uFEFF', '')
+  return new TextDecoder(encodingOf(bytes, `The TLS file ${withoutSecrets(file)}`))
+    .decode(bytes)
+    .replaceAll('\uFEFF', '')
 }
 
 /**
