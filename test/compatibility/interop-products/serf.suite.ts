@@ -132,11 +132,7 @@ clusterTest(
   'Serf logs no warning while our agent writes keys, and lists the agent as left after it stops',
   async (cluster) => {
     const serf = await Agent.start(cluster, 'serf')
-    const settings = Object.entries(versions).flatMap(([name, value]) => [
-      '--set',
-      `${name}=${value}`,
-    ])
-    const ours = await cluster.agent('ours', '--join', serf.address, ...settings)
+    const ours = await cluster.agent('ours', '--join', serf.address, '--serf')
     await serf.shows('ours', { status: 'alive', tags: {} })
     await writeForAWhile(ours)
     await ours.stop()

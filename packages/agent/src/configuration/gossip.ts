@@ -7,23 +7,14 @@ import type { agentFlags } from './agent-flags.ts'
 import type { Values } from './flag.ts'
 import type { Origin, Resolved } from './resolve.ts'
 import { effectiveSettings } from './settings.ts'
-import { tagsFromMetadata } from './tags.ts'
+import { readTags } from './tags.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
-/**
- * The values that are derived from several flags: the protocol settings, TLS, Serf, and the
- * protocol of the key/value store.
- */
+/** The values that are derived from several flags. */
 export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv'> {
   readonly settings: Settings
   readonly tls: TlsOptions | undefined
-  /**
-   * Whether the agent runs the Serf protocol. `--serf` turns it on. Earlier releases joined Serf
-   * clusters by setting Serf's delegate protocol versions with `--set`. That also turns it on,
-   * unless the user sets `serf` to false or gives `--kv go-example`.
-   */
-  readonly speaksSerf: boolean
 }
 
 /** The protocol settings that one flag gives, and where that flag was set. */
@@ -53,22 +44,20 @@ export function gossipConfiguration(resolved: ResolvedFlags): GossipConfiguratio
   if (values.serf && values.kv === 'go-example') {
     throw usageFailure('--serf and --kv go-example both need the gossip messages; use one of them.')
   }
-  const impliesSerf =
+  const lacksSerf =
     origins.serf.source === 'default' &&
     values.kv !== 'go-example' &&
     settings.delegateProtocolMin === serfSettings.delegateProtocolMin &&
     settings.delegateProtocolMax === serfSettings.delegateProtocolMax
-  const speaksSerf = values.serf || impliesSerf
-  checkMetaSize(resolved, speaksSerf)
-  return { settings, speaksSerf, tls: tlsOf(resolved), kv: kvOf(resolved) }
+  // Serf members would send their messages, with gossip keys in some, into this agent's events.
+  if (lacksSerf) throw usageFailure("These are Serf's delegate protocol versions; give --serf.")
+  checkMetaSize(resolved)
+  return { settings, tls: tlsOf(resolved), kv: kvOf(resolved) }
 }
 
-function checkMetaSize(
-  { values: { meta, noLinks }, origins }: ResolvedFlags,
-  asTags: boolean,
-): void {
+function checkMetaSize({ values: { meta, noLinks, serf: asTags }, origins }: ResolvedFlags): void {
   if (meta === undefined) return
-  const { length } = asTags ? encodeTags(tagsFromMetadata(meta)) : meta
+  const { length } = asTags ? encodeTags(readTags(meta)) : meta
   const room = limits.metaBytes - (noLinks ? 0 : SPEAKS_BYTES)
   if (length <= room) return
   throw usageFailure(

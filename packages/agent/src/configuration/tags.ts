@@ -29,16 +29,6 @@ export function readTags(meta: Uint8Array): Tags {
   return isJson ? tagsOfJson(parseJsonInput(text, source)) : tagsOfTexts(splitPairs(text), text)
 }
 
-/** Converts the agent's configured metadata into Serf tags. Invalid JSON becomes the tag `role`. */
-export function tagsFromMetadata(meta: Uint8Array): Tags {
-  try {
-    return readTags(meta)
-  } catch {
-    // Earlier releases start with such metadata, so it must not stop the agent.
-    return { role: textFromBytes(meta) }
-  }
-}
-
 function tagsOfJson(json: unknown): Tags {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     const given = texts(source, 'meta', json)

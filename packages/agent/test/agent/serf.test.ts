@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
-import { readTags, tagsFromMetadata } from '../../src/configuration/tags.ts'
+import { readTags } from '../../src/configuration/tags.ts'
 
 const configure = (commandLine) =>
   agentConfiguration(resolveFlags(agentFlags, { commandLine, environment: {} }))
@@ -42,14 +42,9 @@ test.each([
   expect(() => readTags(Buffer.from(meta))).toThrow(reason)
 })
 
-test('an agent starts with invalid JSON in --meta as its role', () => {
-  expect(tagsFromMetadata(Buffer.from('{web'))).toEqual({ role: '{web' })
-})
-
 test.each([
-  [{ serf: on }, { speaksSerf: true, settings: { delegateProtocolVersion: 5 } }],
-  [{ set }, { speaksSerf: true }],
-  [{ set, serf: ['false'] }, { speaksSerf: false }],
+  [{ serf: on }, { serf: true, settings: { delegateProtocolVersion: 5 } }],
+  [{ set, serf: ['false'] }, { serf: false }],
   [
     { ...tls, noLinks: on },
     { kv: 'none', tls: { caFile: 'a' } },
@@ -64,6 +59,8 @@ test.each([
 })
 
 test.each([
+  [{ set }, /give --serf/],
+  [{ serf: on, meta: ['{web'] }, /is not JSON/],
   [tls, /could use the links/],
   [{ ...tls, noLinks: on, transport: ['udp'] }, /need --transport/],
   [{ transport: ['tls'] }, /needs all of/],

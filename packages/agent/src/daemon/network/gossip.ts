@@ -9,7 +9,7 @@ import { printWarning } from '@hearsay/memberlist/internal'
 import { openTcpTransport, openTlsTransport } from '@hearsay/memberlist/transport'
 import { Serf } from '@hearsay/serf'
 import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
-import { tagsFromMetadata } from '../../configuration/tags.ts'
+import { readTags } from '../../configuration/tags.ts'
 import type { Keys } from './keys.ts'
 import { place } from './ports.ts'
 
@@ -40,9 +40,8 @@ export async function openGossip(
     ...(keyring !== undefined && { keyring }),
     ...(advertise !== undefined && { advertise }),
   }
-  if (!configuration.speaksSerf)
-    return { list: await Memberlist.create({ ...options, meta, delegate }) }
-  const serf = await Serf.create({ ...options, tags: tagsFromMetadata(meta), saveKeys: save })
+  if (!configuration.serf) return { list: await Memberlist.create({ ...options, meta, delegate }) }
+  const serf = await Serf.create({ ...options, tags: readTags(meta), saveKeys: save })
   return { list: serf.memberlist, serf }
 }
 
