@@ -40,6 +40,18 @@ describe('the dashboard of an agent that requires a token', () => {
     await page.getByRole('button', { name: 'Sign out' }).click()
     await page.getByText('This agent requires a token').waitFor()
   })
+
+  it('cannot be locked by a letter outside ASCII in the token, at the agent or in the form', async () => {
+    const odd = `${token}-令牌`
+    await expect(Agent.start('odd', '--token', odd)).rejects.toThrow('printable ASCII')
+    const page = await pages.open(cluster.add(await Agent.start('guarded', '--token', token)).url)
+    await page.getByLabel('Token').fill(odd)
+    await page.keyboard.press('Enter')
+    await page.getByText('The agent rejected this token.').waitFor()
+    await page.getByLabel('Token').fill(token)
+    await page.keyboard.press('Enter')
+    await row(page, 'guarded').waitFor()
+  })
 })
 
 describe('the dashboard', () => {

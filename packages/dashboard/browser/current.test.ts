@@ -1,15 +1,20 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type { Page } from 'playwright-core'
-import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import { Agent, Cluster } from './agent.ts'
-import { Pages, picture, row, visit } from './pages.ts'
+import { Pages, phone, picture, row, visit } from './pages.ts'
 
 const english = {
   use: /^Use this key/,
   down: 'are down: b. Those that lack this key will be locked out',
+  unasked: 'could not be asked for their keys: b.',
+  unsaved: 'a restart brings back the old ones. Put the current keys in --key,',
   dismiss: 'dismiss: b',
   notDismissed: /b could not be dismissed\s+The agent could not be reached/,
   join: /^Join members/,
-  partly: /1 of 2 addresses answered\.\s+127\.0\.0\.1:1 was not joined: .+/,
+  partly: /1 of 2 addresses answered\.\s+GONE was not joined: .+/,
   started: 'a started',
   metadata: /^Set the metadata/,
   bytes: 'Up to 504 bytes',
@@ -19,10 +24,12 @@ const english = {
 const chinese: typeof english = {
   use: /^启用此密钥/,
   down: '不在线：b。其中没有此密钥的成员',
+  unasked: '无法查询这些成员的密钥：b。',
+  unsaved: '重启后会恢复为旧密钥。请把当前的密钥写入 --key，',
   dismiss: '移除: b',
   notDismissed: /未能移除 b\s+无法连接 Agent/,
   join: /^加入成员/,
-  partly: /2 个地址中有 1 个应答。\s+未能加入 127\.0\.0\.1:1。原文：.+/,
+  partly: /2 个地址中有 1 个应答。\s+未能加入 GONE。原文：.+/,
   started: 'a 已启动',
   metadata: /^设置元数据/,
   bytes: '最多 504 字节',
@@ -33,7 +40,6 @@ const chinese: typeof english = {
 const pages = new Pages()
 const cluster = new Cluster()
 const [OLD = '', NEW = ''] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'))
-const phone = { width: 390, height: 844 }
 
 afterEach(async () => {
   await pages.closeAll()
@@ -75,13 +81,38 @@ describe.each([
     await expect.poll(() => page.getByRole('dialog').innerText()).toContain(words.down)
   })
 
-  it('follows changes of the gossip keys that are made elsewhere', async () => {
-    const a = await alone('--key', OLD)
+  it('names a member that it could not ask before it switches to another gossip key', async () => {
+    const a = await alone('--key', OLD, '--key', NEW)
+    cluster.add(await Agent.start('b', '--join', a.gossip, '--key', OLD, '--no-links'))
+    await expect.poll(() => stateAt(a, 'b')).toBe('alive')
+    const page = await open(a, 'actions')
+    await page.getByRole('button', { name: words.use }).click()
+    await expect.poll(() => page.getByRole('dialog').innerText()).toContain(words.unasked)
+    await picture(page, `unasked-${locale}`)
+  })
+
+  async function afterNewKey(...flags: string[]): Promise<Page> {
+    const a = await alone('--key', OLD, ...flags)
     const page = await open(a, 'actions')
     await expect.poll(() => page.locator('.key-list li').count()).toBe(1)
+    expect(await page.locator('.action .banner').count()).toBe(0)
     const headers = { 'content-type': 'application/json' }
     await a.call('keys', { method: 'POST', headers, body: JSON.stringify({ key: NEW }) })
     await expect.poll(() => page.locator('.key-list li').count()).toBe(2)
+    return page
+  }
+
+  it('follows changes of the gossip keys that are made elsewhere', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const page = await afterNewKey('--data-dir', folder)
+    expect(await page.locator('.action .banner').count()).toBe(0)
+  })
+
+  it('names the setting to change if a restart would bring back the old gossip keys', async () => {
+    const page = await afterNewKey()
+    expect(await page.locator('.action .banner').innerText()).toContain(words.unsaved)
+    await picture(page, `unsaved-${locale}`)
   })
 
   it('stops its times while its agent is down', async () => {
@@ -116,12 +147,15 @@ describe.each([
   it('names the address that a join did not reach, if it reached another', async () => {
     const a = await alone()
     const b = cluster.add(await Agent.start('b'))
+    const gone = await Agent.start('gone')
+    await gone.kill()
     const page = await open(a, 'actions')
     await page.getByRole('button', { name: words.join }).click()
     const dialog = page.getByRole('dialog')
-    await dialog.getByRole('textbox').fill(`${b.gossip} 127.0.0.1:1`)
+    await dialog.getByRole('textbox').fill(`${b.gossip} ${gone.gossip}`)
     await dialog.getByRole('button', { name: words.join }).click()
-    expect(await dialog.getByRole('alert').innerText()).toMatch(words.partly)
+    const text = await dialog.getByRole('alert').innerText()
+    expect(text.replace(gone.gossip, 'GONE')).toMatch(words.partly)
     await picture(page, `join-${locale}`)
   })
 

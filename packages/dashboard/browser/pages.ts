@@ -84,10 +84,17 @@ export async function violations(page: Page): Promise<string[]> {
   return found.map(({ id, nodes }) => `${id}: ${nodes.slice(0, 3).join('\n')}`)
 }
 
-/** Saves a picture of the page for a review, if HEARSAY_VIEWS names a folder. */
+export const phone = { width: 390, height: 844 }
+
+/** Saves pictures of the page, as it is and on a phone, if HEARSAY_VIEWS names a folder. */
 export async function picture(page: Page, name: string): Promise<void> {
   const folder = process.env['HEARSAY_VIEWS']
-  if (folder !== undefined) await page.screenshot({ path: join(folder, `${name}.png`) })
+  const before = page.viewportSize()
+  if (folder === undefined || before === null) return
+  await page.screenshot({ path: join(folder, `${name}.png`) })
+  await page.setViewportSize(phone)
+  await page.screenshot({ path: join(folder, `${name}-phone.png`) })
+  await page.setViewportSize(before)
 }
 
 /** Writes a picture for the documentation, where that is asked for, once the page has this text. */

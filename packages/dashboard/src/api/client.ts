@@ -54,12 +54,15 @@ export class Client {
   }
 
   async json<Answer>(path: string, options?: CallOptions): Promise<Answer> {
-    const response = await this.call(path, options)
-    try {
-      return (await response.json()) as Answer
-    } catch (error) {
-      throw new ApiProblem(0, 'UNREADABLE', String(error))
-    }
+    return await jsonOf<Answer>(await this.call(path, options))
+  }
+}
+
+export async function jsonOf<Answer>(response: Response): Promise<Answer> {
+  try {
+    return (await response.json()) as Answer
+  } catch (error) {
+    throw new ApiProblem(0, 'UNREADABLE', String(error))
   }
 }
 

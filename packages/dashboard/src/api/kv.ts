@@ -1,4 +1,4 @@
-import type { Client } from './client.ts'
+import { type Client, jsonOf } from './client.ts'
 import { ApiProblem, isMissingKey } from './problem.ts'
 import type { KeyPage } from './types.ts'
 
@@ -31,9 +31,13 @@ export class KeyApi {
     this.client = client
   }
 
-  list(prefix: string, limit: number, signal?: AbortSignal, after?: string): Promise<KeyPage> {
+  /** An agent that is still copying lists the keys that it has, and says that more may exist. */
+  async list(prefix: string, limit: number, signal?: AbortSignal, after?: string) {
     const query = { prefix, limit: String(limit), ...(after !== undefined && { after }) }
-    return this.client.json<KeyPage>(address('', query), { signal })
+    const headers = { 'hearsay-allow-incomplete': 'true' }
+    const response = await this.client.call(address('', query), { headers, signal })
+    const isIncomplete = response.headers.has('hearsay-incomplete')
+    return { ...(await jsonOf<KeyPage>(response)), isIncomplete }
   }
 
   /** @param known an earlier result. Its bytes are not transferred again if they are still current */

@@ -17,7 +17,10 @@ export type {
   KvListJson as KeyPage,
 } from '../../../agent/src/contract/kv-schemas.ts'
 export type { SpreadJson as Spread } from '../../../agent/src/contract/live-schemas.ts'
-export type { JoinedJson as Joined } from '../../../agent/src/contract/schemas.ts'
+export type {
+  ConfigJson as Config,
+  JoinedJson as Joined,
+} from '../../../agent/src/contract/schemas.ts'
 export type {
   LinksJson as Links,
   OwnersJson as Owners,
@@ -56,7 +59,6 @@ export interface History {
 }
 
 export type KeysAnswer = KeysJson
-export type GossipKey = KeysJson['keys'][number]
 
 /**
  * What the application is working on: its locks, singletons, objects and latest job runs. Locks and

@@ -59,6 +59,10 @@ export const actionsTexts = {
     'Encryption is off, because this member was started without --key.',
     '此成员不加密：启动时没有 --key。',
   ],
+  gossipKeysUnsaved: [
+    'This agent cannot save its keys, so a restart brings back the old ones. Put the current keys in `{setting}`, or give the agent a `--data-dir`.',
+    '此 Agent 无法保存密钥，重启后会恢复为旧密钥。请把当前的密钥写入 `{setting}`，或为它指定 `--data-dir`。',
+  ],
   keyBits: ['{bits} bits', '{bits} 位'],
   keyPrimary: ['primary', '用于加密'],
   rotateAdd: ['Add the new key on every member.', '在每个成员上添加新密钥。'],
@@ -107,6 +111,10 @@ export const actionsTexts = {
   keyUseDown: [
     'These members are down: {names}. Those that lack this key will be locked out until you give it to them.',
     '这些成员目前不在线：{names}。其中没有此密钥的成员，要添加它之后才能重新加入。',
+  ],
+  keyUnasked: [
+    'These members could not be asked for their keys: {names}. Check them yourself, or they may be cut off.',
+    '无法查询这些成员的密钥：{names}。请自行核对，否则它们可能会断开。',
   ],
   keyCutOffConfirm: ['Cut them off anyway.', '仍要继续，断开这些成员。'],
   keyRemoved: ['Key {id} was removed.', '密钥 {id} 已移除。'],

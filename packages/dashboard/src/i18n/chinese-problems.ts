@@ -24,7 +24,8 @@ export const chineseProblems: Readonly<Record<string, string>> = {
   ERR_KV_STORAGE: '磁盘拒绝写入，请腾出空间或修复磁盘。',
   ERR_KV_TIMEOUT: '此 Agent 还没有复制完其他成员的键值，请稍后重试。',
   ERR_KV_TOO_LARGE: '值太大，请缩小它，或拆分到多个键。',
-  ERR_KV_UNSUPPORTED: '当前的存储不支持这个选项。请去掉它，或用 --kv native 启动 Agent。',
+  ERR_KV_UNSUPPORTED:
+    '当前的存储不支持这个操作。写入需要 --data-dir 或 --in-memory，部分选项还需要 --kv native。',
   ERR_OVERLOAD: 'Agent 太忙，请稍后重试。',
   ERR_QUERY: '填写的内容无效，请更正后重试。',
   ERR_TIMEOUT: '对方没有及时应答，请查看该成员的状态。',

@@ -24,6 +24,15 @@ export const keysTexts = {
     '在任一成员上写入的内容都会出现在这里。',
   ],
   keysNoneFound: ['No key begins with “{prefix}”.', '没有以“{prefix}”开头的键。'],
+  keysNoneCopied: ['No matching key has arrived here yet.', '还没有复制到符合条件的键。'],
+  storeIncomplete: [
+    'This agent has not copied all keys of the other members, so keys may be missing or out of date here.',
+    '此 Agent 还没有复制完其他成员的键，这里的键可能不全，值也可能不是最新的。',
+  ],
+  storeReadOnly: [
+    'This agent refuses writes, because it has no data directory. Start it with `--data-dir DIR`, or with `--in-memory` if the keys may be lost.',
+    '此 Agent 没有数据目录，因此不接受写入。请用 `--data-dir DIR` 启动它；如果键值丢了也没关系，可以改用 `--in-memory`。',
+  ],
   keyLoading: ['Loading the value …', '正在读取值……'],
   keyGone: ['This key no longer exists.', '这个键已不存在。'],
   keyCreatedAgain: [

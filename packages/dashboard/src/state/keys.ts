@@ -3,7 +3,7 @@
 // hold one of the six connections that a browser allows to an agent, for all tabs together.
 import { batch, computed, signal } from '@preact/signals'
 import { KeyApi } from '../api/kv.ts'
-import type { KeyEntry } from '../api/types.ts'
+import type { Config, KeyEntry } from '../api/types.ts'
 import { type Folders, foldersBelow } from '../logic/key-list.ts'
 import { client } from './session.ts'
 import { followWrite } from './spread.ts'
@@ -24,7 +24,16 @@ export async function writeKey(...write: Parameters<KeyApi['write']>): Promise<s
   return version
 }
 
+/** Whether the agent refuses writes, because it has neither `--data-dir` nor `--in-memory`. */
+export const isReadOnly = signal(false)
+
+export async function pollStoreMode(signal: AbortSignal): Promise<void> {
+  isReadOnly.value = (await client.json<Config>('v1/config', { signal })).store === 'read-only'
+}
+
 export const prefix = signal('')
+/** Whether the agent may lack keys that other members have. */
+export const isIncomplete = signal(false)
 /** The listed keys. Undefined until the first page has arrived. */
 export const entries = signal<readonly KeyEntry[] | undefined>(undefined)
 /** Whether there are more keys than the list shows. */
@@ -66,11 +75,13 @@ export async function pollKeys(signal: AbortSignal): Promise<void> {
   const [below, wanted] = [prefix.value, wantedKeys.value]
   const found: KeyEntry[] = []
   let after: string | undefined
+  let mayLackKeys = false
   do {
     const limit = Math.min(maxPageSize, wanted - found.length)
     const page = await keyApi.list(below, limit, signal, after)
     found.push(...page.entries)
     after = page.next
+    mayLackKeys ||= page.isIncomplete
   } while (after !== undefined && found.length < wanted)
   const asked = `${wanted} ${below}`
   const known = new Map(entries.value?.map(({ key, version }) => [key, version]))
@@ -78,6 +89,7 @@ export async function pollKeys(signal: AbortSignal): Promise<void> {
   listed = asked
   batch(() => {
     entries.value = found
+    isIncomplete.value = mayLackKeys
     hasMore.value = after !== undefined
     changed.value = new Set(fresh.map(({ key }) => key))
   })

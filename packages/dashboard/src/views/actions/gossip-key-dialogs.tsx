@@ -75,7 +75,7 @@ const maxNames = 20
 
 /**
  * The second and third step of a rotation. The dialog names the members that would be cut off. The
- * operator has to tick a box even if there are none, because some members do not report their keys.
+ * operator has to tick a box even if there are none, because the agent may not know every member.
  */
 export function KeyChangeDialog({
   change,
@@ -85,11 +85,11 @@ export function KeyChangeDialog({
   readonly id: string
 }) {
   const { cutsOff, done, intro, someDown, sure, title } = texts[change]
-  const affected = useSignal<Affected>({ cutOff: [], down: [] })
+  const affected = useSignal<Affected>({ cutOff: [], down: [], unasked: [] })
   const check = async () => (affected.value = await affectedBy(change, id))
   // `run` checks again, and shows the error if that fails too.
   useEffect(() => void check().catch(() => undefined), [change, id])
-  const { cutOff: names, down } = affected.value
+  const { cutOff: names, down, unasked } = affected.value
   return (
     <ActionDialog
       title={t(title)}
@@ -99,7 +99,8 @@ export function KeyChangeDialog({
         const now = await check()
         const isNew =
           now.cutOff.some((name) => !names.includes(name)) ||
-          now.down.some((name) => !down.includes(name))
+          now.down.some((name) => !down.includes(name)) ||
+          now.unasked.some((name) => !unasked.includes(name))
         if (isNew) return undefined
         await (change === 'use' ? putGossipKey(id, true) : removeGossipKey(id))
         return t(done, { id })
@@ -115,8 +116,13 @@ export function KeyChangeDialog({
           <p role="status">{t(someDown, { names: namesText(down, maxNames) })}</p>
         </Banner>
       )}
+      {unasked.length > 0 && (
+        <Banner kind="warning" sign="warning">
+          <p role="status">{t('keyUnasked', { names: namesText(unasked, maxNames) })}</p>
+        </Banner>
+      )}
       {/* The key clears the tick whenever the names change. */}
-      <label class="check" key={[names, down].join(';')}>
+      <label class="check" key={[names, down, unasked].join(';')}>
         <input type="checkbox" name="sure" required />
         {t(names.length > 0 ? 'keyCutOffConfirm' : sure)}
       </label>

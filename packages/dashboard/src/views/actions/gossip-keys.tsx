@@ -1,6 +1,7 @@
 import { t } from '../../i18n/index.ts'
-import { Problem } from '../../parts/notice.tsx'
-import { gossipKeys, pollGossipKeys } from '../../state/gossip-keys.ts'
+import { Banner, Problem } from '../../parts/notice.tsx'
+import { withCode } from '../../parts/with-code.tsx'
+import { gossipKeys, outdatedSetting, pollGossipKeys } from '../../state/gossip-keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
 import { KeyAddDialog, KeyChangeDialog } from './gossip-key-dialogs.tsx'
@@ -9,6 +10,7 @@ import { KeyAddDialog, KeyChangeDialog } from './gossip-key-dialogs.tsx'
 export function GossipKeys() {
   const problem = usePolling(pollGossipKeys)
   const keys = gossipKeys.value
+  const setting = outdatedSetting.value
   return (
     <section class="action action-wide">
       <h2>{t('gossipKeys')}</h2>
@@ -18,6 +20,11 @@ export function GossipKeys() {
       {keys !== undefined && keys.length > 0 && (
         <>
           <KeyList />
+          {setting !== undefined && (
+            <Banner kind="warning" sign="warning">
+              <p role="status">{withCode(t('gossipKeysUnsaved', { setting }))}</p>
+            </Banner>
+          )}
           <ol class="steps-list">
             <li>{t('rotateAdd')}</li>
             <li>{t('rotateUse')}</li>

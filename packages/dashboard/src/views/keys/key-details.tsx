@@ -7,7 +7,7 @@ import { Age } from '../../parts/age.tsx'
 import { DetailsPane } from '../../parts/details-pane.tsx'
 import { Fact } from '../../parts/fact.tsx'
 import { Loading, Problem } from '../../parts/notice.tsx'
-import { keyApi } from '../../state/keys.ts'
+import { isReadOnly, keyApi } from '../../state/keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
 import { look } from '../../state/route.ts'
@@ -36,6 +36,7 @@ export function KeyDetails({ name }: { readonly name: string }) {
           <button
             type="button"
             class="danger"
+            disabled={isReadOnly.value}
             onClick={() => {
               openDialog.value = <DeleteDialog name={name} value={stored} />
             }}

@@ -1,7 +1,8 @@
 import { ApiProblem } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
-import { Empty, Loading, Problem } from '../../parts/notice.tsx'
+import { Banner, Empty, Loading, Problem } from '../../parts/notice.tsx'
 import { SearchField } from '../../parts/search-field.tsx'
+import { withCode } from '../../parts/with-code.tsx'
 import { drafts, hasDrafts } from '../../state/drafts.ts'
 import {
   canListMore,
@@ -9,10 +10,13 @@ import {
   findMoreFolders,
   folders,
   hasMore,
+  isIncomplete,
+  isReadOnly,
   keysPauseMs,
   listMore,
   pollFolders,
   pollKeys,
+  pollStoreMode,
   prefix,
 } from '../../state/keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
@@ -27,7 +31,27 @@ const foldersPauseMs = 30_000
 
 export function KeysView() {
   const listProblem = usePolling(pollKeys, keysPauseMs)
+  // Only a restart changes the mode, and polling starts again with each connection.
+  usePolling(pollStoreMode, () => 60_000)
   if (isWithoutStore(listProblem.value)) return <Empty title={t('keysNone')} />
+  return (
+    <>
+      {isReadOnly.value && (
+        <Banner kind="warning" sign="warning">
+          <p>{withCode(t('storeReadOnly'))}</p>
+        </Banner>
+      )}
+      {isIncomplete.value && (
+        <Banner kind="warning" sign="warning">
+          <p>{t('storeIncomplete')}</p>
+        </Banner>
+      )}
+      <Panes listProblem={listProblem.value} />
+    </>
+  )
+}
+
+function Panes({ listProblem }: { readonly listProblem: unknown }) {
   return (
     <div class={detail.value === undefined ? 'panes' : 'panes panes-two'}>
       <section class="pane" aria-labelledby="view-title">
@@ -42,6 +66,7 @@ export function KeysView() {
           <button
             type="button"
             class="primary"
+            disabled={isReadOnly.value}
             onClick={() => {
               openDialog.value = <KeyDialog />
             }}
@@ -49,7 +74,7 @@ export function KeysView() {
             {t('keyNew')}
           </button>
         </div>
-        {listProblem.value !== undefined && <Problem error={listProblem.value} />}
+        {listProblem !== undefined && <Problem error={listProblem} />}
         <List />
         {canListMore.value && (
           <div class="table-foot">
@@ -123,6 +148,7 @@ function Drafts() {
 function List() {
   if (entries.value === undefined) return <Loading what={t('keysLoading')} />
   if (entries.value.length > 0) return <KeyTable />
+  if (isIncomplete.value) return <Empty title={t('keysNoneCopied')} />
   if (prefix.value !== '') return <Empty title={t('keysNoneFound', { prefix: prefix.value })} />
   return (
     <Empty title={t('keysEmpty')}>

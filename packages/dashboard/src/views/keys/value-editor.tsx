@@ -8,6 +8,7 @@ import { ignoreSecondClick } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
 import { Problem } from '../../parts/notice.tsx'
 import { type Draft, drafts, saveDraft, setDraft } from '../../state/drafts.ts'
+import { isReadOnly } from '../../state/keys.ts'
 import { MarkedText, maxEditedBytes, Value } from './value.tsx'
 
 interface ValueEditorProps {
@@ -39,6 +40,7 @@ export function ValueEditor({ name, stored, last, reread }: ValueEditorProps) {
           <textarea
             {...ids}
             rows={8}
+            readOnly={isReadOnly.value}
             spellcheck={false}
             value={text.shown}
             onInput={({ currentTarget: area }) => {

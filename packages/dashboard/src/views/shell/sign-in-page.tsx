@@ -5,6 +5,15 @@ import { Banner } from '../../parts/notice.tsx'
 import { connect } from '../../state/connection.ts'
 import { signIn, useToken } from '../../state/session.ts'
 
+function signInWith(token: string): void {
+  // An agent's token is printable ASCII. With other letters, `fetch` fails as if the agent were down.
+  if (/[^!-~]/.test(token)) signIn.value = 'wrong'
+  else {
+    useToken(token)
+    connect()
+  }
+}
+
 /** Asks for the token that the agent was started with. */
 export function SignInPage() {
   return (
@@ -12,8 +21,7 @@ export function SignInPage() {
       class="sign-in"
       onSubmit={(event) => {
         event.preventDefault()
-        useToken(formText(new FormData(event.currentTarget), 'token').trim())
-        connect()
+        signInWith(formText(new FormData(event.currentTarget), 'token').trim())
       }}
     >
       <h1>{t('signInTitle')}</h1>
