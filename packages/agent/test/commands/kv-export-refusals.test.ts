@@ -13,6 +13,8 @@ ignoreStalls()
 async function start({ directory, open = openNativeStore, prepare = () => {} } = {}) {
   const store = await open()
   onTestFinished(() => store[Symbol.asyncDispose]())
+  // An empty export would be refused for a reason of its own.
+  await store.put('other', 'value')
   prepare(store)
   const api = await listening({ store, data: directory && new DataDirectory(directory) })
   const file = join(temporaryDirectory(), 'keys')

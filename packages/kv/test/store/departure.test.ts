@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
 import { openGoExampleStore, openNativeStore } from '../../src/index.ts'
 import { handOverKeys, onSourceLost } from '../../src/internal.ts'
+import { MemoryStorage } from '../storage/memory-storage.ts'
 
 const members = new Map()
 const cut = new Set()
@@ -156,10 +157,16 @@ describe.each([
     expect([stays.store.stats().keys, goes.warnings]).toEqual([100, []])
   })
 
-  test('warns of writes that were made after its member had left', async () => {
+  test('refuses writes after its member has left, if it has no disk', async () => {
     const [, goes] = await start(open, 'stays', 'goes')
     await cluster.finish(goes.list.leave())
-    await write(goes, 2)
+    await expect(write(goes, 1)).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
+  })
+
+  test('warns of writes to its disk that were made after its member had left', async () => {
+    const [, goes] = await start(() => open({ storage: new MemoryStorage() }), 'stays', 'goes')
+    await cluster.finish(goes.list.leave())
+    await cluster.finish(write(goes, 2))
     await cluster.finish(end(goes.store))
     expect(goes.warnings).toEqual([expect.stringMatching(/^unsent: 2 writes were made/)])
   })
