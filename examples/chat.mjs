@@ -36,7 +36,7 @@ const heard = new Set()
 // Copies of a broadcast go to members drawn at random, and may come twice. Whoever hears a line for
 // the first time passes it on, and so everybody hears it.
 function hear(bytes) {
-  const { id, from, text } = JSON.parse(Buffer.from(bytes).toString())
+  const { id, from, text } = JSON.parse(bytes.toString())
   if (heard.has(id)) return
   heard.add(id)
   if (heard.size > 1_000) heard.delete(heard.values().next().value)

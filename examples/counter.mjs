@@ -27,8 +27,8 @@ class Counter {
       bind: { host: '127.0.0.1', port: 0 },
       pushPullIntervalMs: 500,
       delegate: {
-        localState: () => Buffer.from(JSON.stringify([...counter.counts])),
-        mergeRemoteState: (state) => counter.merge(JSON.parse(Buffer.from(state).toString())),
+        localState: () => JSON.stringify([...counter.counts]),
+        mergeRemoteState: (state) => counter.merge(JSON.parse(state.toString())),
       },
     })
     if (addresses.length > 0) await counter.list.join(addresses)

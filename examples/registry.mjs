@@ -11,7 +11,7 @@ import { Memberlist } from '@hearsay/memberlist'
 const USAGE = `usage: node examples/registry.mjs [gateway | backend HOST:PORT]
 A gateway finds backends by their metadata, and loses no request when one stops.`
 
-const decode = (meta) => (meta.length > 0 ? JSON.parse(Buffer.from(meta).toString()) : {})
+const decode = (meta) => (meta.length > 0 ? JSON.parse(meta.toString()) : {})
 
 /** The backends of a service that are alive and take new requests. */
 function find(list, service) {

@@ -20,9 +20,9 @@ export class Store {
 
   /** A joining member receives all keys along with the member list. */
   readonly delegate: Delegate = {
-    localState: () => Buffer.from(JSON.stringify(Object.fromEntries(this.values))),
+    localState: () => JSON.stringify(Object.fromEntries(this.values)),
     mergeRemoteState: (state, join) => {
-      if (join) this.apply({ Action: 'add', Data: JSON.parse(Buffer.from(state).toString()) })
+      if (join) this.apply({ Action: 'add', Data: JSON.parse(state.toString()) })
     },
   }
 
@@ -30,7 +30,7 @@ export class Store {
   attach(list: Memberlist): void {
     this.list = list
     list.on('message', ({ bytes }) => {
-      const text = Buffer.from(bytes).toString()
+      const text = bytes.toString()
       try {
         if (text.startsWith('d')) for (const change of JSON.parse(text.slice(1))) this.apply(change)
       } catch (error) {

@@ -34,10 +34,10 @@ export class Mempool {
           const all = [...this.waiting.values()].map((bytes) =>
             Buffer.from(bytes).toString('base64'),
           )
-          return Buffer.from(JSON.stringify(all))
+          return JSON.stringify(all)
         },
         mergeRemoteState: (state) => {
-          const all: string[] = JSON.parse(Buffer.from(state).toString())
+          const all: string[] = JSON.parse(state.toString())
           for (const text of all) this.take(Buffer.from(text, 'base64'))
         },
       },

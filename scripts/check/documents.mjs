@@ -26,8 +26,6 @@ const WATCH_MS = 2_000
 const ENDLESS_MS = 6_000
 const END_MARK = '[the last statement has finished]'
 const AT_ONCE = 4
-/** A wrong argument only causes a warning, and the program runs on. */
-const BAD_ARGUMENT = /^hearsay: (new )?[\w.]+: .*(ignore[sd]|must be of type|has no effect)/m
 
 const folder = join(root, 'node_modules/.cache/documents')
 const compiler = join(root, 'node_modules/typescript/bin/tsc')
@@ -131,7 +129,7 @@ export function failureOf(
       clearTimeout(timer)
       const fail = (reason) => resolve(`${basename(file)} ${reason}:\n${written}`)
       const wasStopped = child.killed && signal === 'SIGKILL'
-      if ((code !== 0 && !wasStopped) || BAD_ARGUMENT.test(written)) fail('failed')
+      if (code !== 0 && !wasStopped) fail('failed')
       else if (!hasFinished && !isEndless) fail('did not finish its last statement')
       else resolve(undefined)
     })

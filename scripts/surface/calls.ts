@@ -49,8 +49,6 @@ const WRITTEN_OUT = /(Options|Definition|Scenario|ScenarioRequest|Sweep)$/
 const BUILT_IN = ['Uint8Array', 'AbortSignal', 'Promise']
 /** Options, as FILE NAME, that the toolkit converts or warns of by itself, such as a port as text. */
 const CONVERTED = /toolkit\/src\/(config\/\S+ (\w*[pP]ort|minimum)|topics\/topic\.ts self)$/
-/** Types that declare further arguments for the methods of a class, and the names of those classes. */
-const WIDENS = new Map([['Base64Keyring', 'Keyring']])
 
 /** The text of each table, by its path. */
 export function callTables(exports: Exports, checkout: string): Map<string, string> {
@@ -100,7 +98,7 @@ function signaturesOf(exports: Exports, packageName: string): Map<string, ts.Sig
       add(name, type.getCallSignatures())
       add(`new ${name}`, constructorsOf(type))
       for (const [step, part] of exports.partsOf(type)) {
-        if (step.startsWith('.')) add((WIDENS.get(name) ?? name) + step, part.getCallSignatures())
+        if (step.startsWith('.')) add(name + step, part.getCallSignatures())
       }
     }
   }

@@ -70,7 +70,7 @@ export default defineConfig({
           {
             text: 'Toolkit',
             link: '/guides/start',
-            activeMatch: '^/guides/(?!migration-from-go|hooks|hash-ring)',
+            activeMatch: '^/guides/(?!migration-from-go|hooks|own-state|hash-ring)',
           },
           { text: 'Operations', link: '/operations/agent' },
           { text: 'Reference', link: '/reference/options', activeMatch: '^/reference/' },
@@ -92,7 +92,7 @@ export default defineConfig({
           {
             text: '工具包',
             link: '/zh/guides/start',
-            activeMatch: '^/zh/guides/(?!migration-from-go|hooks|hash-ring)',
+            activeMatch: '^/zh/guides/(?!migration-from-go|hooks|own-state|hash-ring)',
           },
           { text: '运维', link: `/${addressOf(inChinese('docs/operations/agent.md'))}` },
           { text: '参考', link: '/zh/reference/options' },

@@ -19,6 +19,7 @@ const menu = [
         [
           ...details('library'),
           ['docs/guides/hooks.md', 'Hooks', '钩子'],
+          ['docs/guides/own-state.md', 'Replicate your own state', '复制你自己的状态'],
           ['docs/guides/hash-ring.md', 'A hash ring', '哈希环'],
           ['docs/operations/tuning.md', 'Tuning', '调优'],
         ],

@@ -132,9 +132,9 @@ describe('user-supplied hooks:', () => {
   )
 
   it.each([
-    ['text', '{"a":1}', []],
+    ['text', 'hi', [104, 105]],
     ['a list of entries', [['a', 1]], []],
-    ['a list of bytes', [1, 2], [1, 2]],
+    ['a list of bytes', [1, 2], []],
   ])(
     'when a hook returns %s, the result is sent either intact or not at all',
     async (_, result, sent) => {
@@ -144,29 +144,31 @@ describe('user-supplied hooks:', () => {
         delegate: { mergeRemoteState: (got) => state.push(...got) },
       })
       expect([state, [...(await peer.ping(list.local)).payload]]).toEqual([sent, sent])
-      expectPrinted(...(sent.length > 0 ? [] : [/localState.*nothing was sent/, /ackPayload/]))
+      expectPrinted(
+        ...(sent.length > 0 ? [] : [/localState.*must be a string or a Uint8Array/, /ackPayload/]),
+      )
     },
   )
 
   it.each([
-    ['merge', 'refused', () => undefined],
-    ['merge', 'accepted', () => 1],
-    ['alive', 'accepted', () => undefined],
-    ['alive', 'refused', () => Promise.resolve()],
-    ['alive', 'refused', () => 1],
+    ['merge', () => undefined],
+    ['merge', () => 1],
+    ['alive', () => undefined],
+    ['alive', () => Promise.resolve()],
+    ['alive', () => 1],
   ])(
-    'when the %s hook returns a non-boolean, one warning says that the peer is %s',
-    async (hook, result, answer) => {
+    'when the %s hook returns a non-boolean, one warning says that the peer is refused',
+    async (hook, answer) => {
       const list = await start({ delegate: { [hook]: answer } })
       // A merge veto does not cover gossip, by which a refused peer would announce itself.
       const silent = { gossipIntervalMs: 0, probeIntervalMs: 0 }
       await Promise.all([joinPeer(list, silent), joinPeer(list, silent)])
-      expect(list.members).toHaveLength(result === 'accepted' ? 3 : 1)
-      expectPrinted(`${hook} returned .* is ${result}`)
+      expect(list.members).toHaveLength(1)
+      expectPrinted(`${hook} returned .* is refused`)
     },
   )
 
-  it('MemberLinks sends nothing when a handler returns a promise or a request contains plain text', async () => {
+  it('MemberLinks sends nothing when a handler returns a promise or a request contains an object', async () => {
     const [one, two] = [await start(), await start()]
     await using asker = await MemberLinks.open(one, { port: 0 })
     await using answerer = await MemberLinks.open(two, { port: 0 })
@@ -174,7 +176,7 @@ describe('user-supplied hooks:', () => {
     answerer.answer('late', (content) => Promise.resolve(content))
     expect(await asker.ask(two.local.name, 'late', { form: 1, data: bytes })).toBeUndefined()
     expectPrinted(/handler for "late" failed.*must not be a promise/)
-    expect(() => asker.ask(two.local.name, 'late', { form: 1, data: 'text' })).toThrow('bytes')
+    expect(() => asker.ask(two.local.name, 'late', { form: 1, data: {} })).toThrow('a Uint8Array')
   })
 })
 

@@ -40,6 +40,6 @@ export {
   putAll,
 } from './stores/native-store.ts'
 export { searchMsOf } from './stores/readiness.ts'
-export { cursorOf } from './watching/watcher.ts'
+export { cursorOf, withoutCopies } from './watching/watcher.ts'
 export { decodeMessage, encodeMessage } from './wire/message.ts'
 export { decodeRecord, encodeRecord } from './wire/write.ts'

@@ -1,14 +1,11 @@
-import type { Delegate, MemberLinks, Memberlist } from '@hearsay/memberlist'
+import type { Delegate, LinkContent, Memberlist } from '@hearsay/memberlist'
 import type { KvError } from './errors.ts'
 
 /** A key and its value in this member's copy of the map. */
 export interface Entry {
   readonly key: string
-  /**
-   * The value as bytes. Decode text with `Buffer.from(value).toString()`. The bytes belong to the
-   * store, so do not change them.
-   */
-  readonly value: Uint8Array
+  /** A copy of the value, which you may change. */
+  readonly value: Buffer
   /**
    * Identifies this write in the whole cluster. You can use it as an ETag. Of two versions of a
    * key, the one that is greater as text wins. In the Go example's store, a version is meaningful
@@ -128,7 +125,8 @@ export type Change =
       readonly key: string
       readonly version: string
       readonly origin: string
-      readonly value: Uint8Array
+      /** A copy of the value, which you may change. */
+      readonly value: Buffer
       readonly expiresAt?: number
       /**
        * After a `reset`, all current keys follow as puts. This flag marks the last of those puts.
@@ -354,11 +352,19 @@ export interface KvEventMap {
 export type KvEventName = keyof KvEventMap
 
 /** The methods of `MemberLinks` that a store uses. */
-export type StoreLinks = Pick<MemberLinks, 'answer' | 'ask'>
+export interface StoreLinks {
+  answer(name: string, answer: (question: LinkContent, from: string) => LinkContent): void
+  ask(
+    member: string,
+    name: string,
+    content: LinkContent,
+    timeoutMs?: number,
+  ): Promise<LinkContent | undefined>
+}
 
 /**
- * The basic calls of a store. The stores that you open have the type `KvStore`, which adds `ready`,
- * `close` and text values. Implement this smaller type if you need a stand-in for tests.
+ * The basic calls of a store. The stores that you open have the type `KvStore`, which adds `ready`
+ * and `close`. Implement this smaller type if you need a stand-in for tests.
  *
  * When its member leaves or the store is closed, a store first sends its writes to the other
  * members. If the writes do not arrive in time, it emits the warning `unsent`. A native store only
@@ -389,12 +395,22 @@ export interface KeyValueStore extends AsyncDisposable {
   get(key: string): Entry | undefined
 
   /**
-   * Writes a key. Resolves when this member has stored the write, and `acks` other members have
-   * too. The value is copied during the call, so you can reuse its buffer right away.
-   * @throws KvError ERR_KV_KEY, ERR_KV_TOO_LARGE, ERR_KV_FULL, ERR_KV_CONDITION, ERR_KV_OVERLOAD,
-   * ERR_KV_ACKS, ERR_KV_ABORTED, ERR_KV_STORAGE, ERR_KV_CLOSED, ERR_KV_UNSUPPORTED, ERR_KV_OPTION
+   * Writes a key. A string is stored as UTF-8, and a value may have up to 16 MiB. The call resolves
+   * when this member has stored the write, and `acks` other members have too. It copies the value,
+   * so you can reuse a buffer right away.
+   * @example
+   * ```ts
+   * await store.put('config/timeout', '30s', { acks: 1 })
+   * ```
+   * @throws KvError with the code
+   * - `ERR_KV_CONDITION` if `ifAbsent` or `ifVersion` is not met
+   * - `ERR_KV_ACKS` if too few members confirm in time. The key is written all the same
+   * - `ERR_KV_FULL`, `ERR_KV_OVERLOAD` or `ERR_KV_STORAGE` if the store cannot take the write now
+   * - `ERR_KV_KEY`, `ERR_KV_TOO_LARGE`, `ERR_KV_OPTION` or `ERR_KV_UNSUPPORTED` if an argument is
+   *   invalid
+   * - `ERR_KV_ABORTED` if the signal fires, or `ERR_KV_CLOSED` after `close`
    */
-  put(key: string, value: Uint8Array, options?: WriteOptions): Promise<WriteResult>
+  put(key: string, value: Uint8Array | string, options?: WriteOptions): Promise<WriteResult>
 
   /**
    * Deletes a key, even if it has not reached this member yet. The delete wins over earlier writes
@@ -460,24 +476,6 @@ export interface KvStore extends KeyValueStore, AsyncDisposable {
    * - `ERR_KV_OPTION` if the store is not attached, or `searchMs` or `timeoutMs` is invalid
    */
   ready(options?: ReadyOptions): Promise<ReadyResult>
-
-  /**
-   * Writes a key. A string is stored as UTF-8, and a value may have up to 16 MiB. The call resolves
-   * when this member has stored the write, and `acks` other members have too. It copies the value,
-   * so you can reuse a buffer right away.
-   * @example
-   * ```ts
-   * await store.put('config/timeout', '30s', { acks: 1 })
-   * ```
-   * @throws KvError with the code
-   * - `ERR_KV_CONDITION` if `ifAbsent` or `ifVersion` is not met
-   * - `ERR_KV_ACKS` if too few members confirm in time. The key is written all the same
-   * - `ERR_KV_FULL`, `ERR_KV_OVERLOAD` or `ERR_KV_STORAGE` if the store cannot take the write now
-   * - `ERR_KV_KEY`, `ERR_KV_TOO_LARGE`, `ERR_KV_OPTION` or `ERR_KV_UNSUPPORTED` if an argument is
-   *   invalid
-   * - `ERR_KV_ABORTED` if the signal fires, or `ERR_KV_CLOSED` after `close`
-   */
-  put(key: string, value: Uint8Array | string, options?: WriteOptions): Promise<WriteResult>
 
   /**
    * Closes the store, as `await using` does. It refuses further writes, waits up to 3 s until the

@@ -70,10 +70,25 @@ export const realTimers: AllTimers = {
 
 export const systemClock: Clock = clockOf(realTimers, performance.now.bind(performance))
 
+const reading = { isMocked: false, latest: 0, offsetMs: 0 }
+
+/**
+ * Monotonic milliseconds that follow a test's fake timers. Those of `node:test` leave
+ * `performance.now` alone, so while they fake both the timers and `Date`, that is the source.
+ */
+export function globalNow(): number {
+  const isMocked = 'isMock' in Date && globalThis.setTimeout.name !== 'setTimeout'
+  const source = isMocked ? Date.now() : globalThis.performance.now()
+  if (isMocked !== reading.isMocked) reading.offsetMs = reading.latest - source
+  reading.isMocked = isMocked
+  reading.latest = source + reading.offsetMs
+  return reading.latest
+}
+
 /**
  * A clock that uses the global timers, so that fake timers can drive members on a MemoryNetwork.
  */
-export const globalClock: Clock = clockOf(globalThis, () => globalThis.performance.now())
+export const globalClock: Clock = clockOf(globalThis, globalNow)
 
 /** Like `AbortSignal.timeout`, on the given clock. */
 export function timeoutSignal(clock: Clock, timeoutMs: number): AbortSignal {

@@ -10,6 +10,7 @@ export {
   settingDefinitions,
   wan,
 } from './config.ts'
+export { detached } from './context.ts'
 export type { BroadcastOutcome, ChoosePartners, PeerEntry, ProtocolStats } from './core/index.ts'
 export { channels, type PacketKind } from './diagnostics.ts'
 export { type ErrorCode, errorCodes, MemberlistError } from './errors.ts'
@@ -62,15 +63,7 @@ export type {
 } from './transport/transport.ts'
 export { type UdpTcpOptions, UdpTcpTransport } from './transport/udp-tcp.ts'
 export { bytesFromHost, hostFromBytes } from './wire/host.ts'
-export { type Base64Keyring, Keyring } from './wire/keyring.ts'
+export { Keyring } from './wire/keyring.ts'
 export { type RejectionReason, rejectionReasons } from './wire/rejection.ts'
 export type { Speaks } from './wire/speaks.ts'
 export { bytesFromText, textFromBytes } from './wire/text.ts'
-
-// Earlier releases exported these helpers here. Our own packages import them from `/internal`.
-
-export { Calls } from './arguments/calls.ts'
-export { withInherited } from './arguments/copy.ts'
-export { shown, shownData, withoutSecrets } from './arguments/secrets.ts'
-export { detached } from './context.ts'
-export { printWarning, reasonOf } from './user-errors.ts'

@@ -6,7 +6,14 @@ export { withInherited } from './arguments/copy.ts'
 export { notAMember } from './arguments/member.ts'
 export { shown, shownData, withoutSecrets } from './arguments/secrets.ts'
 export { backoff } from './backoff.ts'
-export { type CancelTimer, type Clock, realTimers, systemClock, within } from './clock.ts'
+export {
+  type CancelTimer,
+  type Clock,
+  globalNow,
+  realTimers,
+  systemClock,
+  within,
+} from './clock.ts'
 export { resolveSettings } from './config.ts'
 export { attached, detached } from './context.ts'
 export { encodingOf, unknownEncoding } from './encoding.ts'
@@ -35,4 +42,5 @@ export {
 export { localFailure } from './transport/local-failure.ts'
 export { checkServerIdentity } from './transport/tcp/server-identity.ts'
 export { printWarning, reasonOf } from './user-errors.ts'
-export { decodeKey, KEY_LENGTHS, keyId, keyReading } from './wire/secret-key.ts'
+export { decodeKey, KEY_LENGTHS, keyBytes, keyId, keyReading } from './wire/secret-key.ts'
+export { asBuffer, ownBuffer } from './wire/span.ts'

@@ -1,4 +1,5 @@
 import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { keyBytes } from '@hearsay/memberlist/internal'
 import { KEY_QUERIES } from './key-responder.ts'
 import type { QueryOptions } from './options.ts'
 import type { QueryReply } from './protocol/queries.ts'
@@ -13,30 +14,31 @@ type Query = (name: string, payload: Uint8Array, options: KeyOptions) => AsyncIt
 
 /**
  * Manages the gossip keys of the whole cluster. To rotate a key, `install` the new key, `use` it,
- * and then `remove` the old key.
+ * and then `remove` the old key. A key is bytes, or their base64.
  *
  * A call fails with ERR_KEY unless every live member confirms it. The error's `data.failures` lists
  * the members that did not confirm, with the reasons. The other members keep the change, and it is
  * safe to repeat the call.
  */
 export interface ClusterKeys {
-  install(key: Uint8Array, options?: KeyOptions): Promise<KeyResponses>
-  use(key: Uint8Array, options?: KeyOptions): Promise<KeyResponses>
-  remove(key: Uint8Array, options?: KeyOptions): Promise<KeyResponses>
+  install(key: Uint8Array | string, options?: KeyOptions): Promise<KeyResponses>
+  use(key: Uint8Array | string, options?: KeyOptions): Promise<KeyResponses>
+  remove(key: Uint8Array | string, options?: KeyOptions): Promise<KeyResponses>
   list(options?: KeyOptions): Promise<KeyResponses>
 }
 
 export function clusterKeys(list: Memberlist, query: Query): ClusterKeys {
   const run = async (
     name: string,
-    key?: Uint8Array,
+    given?: Uint8Array | string,
     options: KeyOptions = {},
   ): Promise<KeyResponses> => {
+    const key = typeof given === 'string' ? keyBytes(given, 'key') : given
     if (
       name !== KEY_QUERIES.list &&
       !(key instanceof Uint8Array && [16, 24, 32].includes(key.length))
     ) {
-      throw new MemberlistError('ERR_KEY', 'A key must be a Uint8Array of 16, 24 or 32 bytes.')
+      throw new MemberlistError('ERR_KEY', 'A key must be 16, 24 or 32 bytes, or their base64.')
     }
     if (!list.keyring?.size || !list.settings.gossipVerifyOutgoing) {
       throw new MemberlistError(

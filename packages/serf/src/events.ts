@@ -13,7 +13,7 @@ export type MemberEvent = {
 export interface UserEvent {
   readonly type: 'user'
   readonly name: string
-  readonly payload: Uint8Array
+  readonly payload: Buffer
   /**
    * The event's Lamport time. Events may arrive out of order. If our own event has to wait in the
    * queue, other members may see a different time for it than our listeners did.
@@ -29,7 +29,7 @@ export interface UserEvent {
 export interface QueryEvent {
   readonly type: 'query'
   readonly name: string
-  readonly payload: Uint8Array
+  readonly payload: Buffer
   /** The name of the member that sent the query. Older releases of Serf leave it empty. */
   readonly from: string
   readonly timeoutMs: number

@@ -51,7 +51,7 @@ export interface SerfCreateOptions extends Omit<CreateOptions, 'meta' | 'delegat
    * changed them. If this callback fails, so does the operation. By default the keys are not
    * stored, so a restarted process has only the keys in its configuration.
    */
-  readonly saveKeys?: ((keys: readonly Uint8Array[]) => void | Promise<void>) | undefined
+  readonly saveKeys?: ((keys: readonly Buffer[]) => void | Promise<void>) | undefined
   /**
    * The hooks of memberlist's delegate that remain available, because Serf does not use them
    * itself. Default: none.

@@ -9,7 +9,7 @@ import {
   type MemberlistEvent,
   type TellOptions,
 } from '@hearsay/memberlist'
-import { closingOnFailure, printWarning } from '@hearsay/memberlist/internal'
+import { closingOnFailure, globalNow, ownBuffer, printWarning } from '@hearsay/memberlist/internal'
 import { calls } from './calls.generated.ts'
 import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
 import { Drops } from './drops.ts'
@@ -105,7 +105,7 @@ export class Serf implements AsyncDisposable {
         localState: () => serf.engine.localState(),
         mergeRemoteState: (state, join) => {
           const isJoining = !serf.engine.hasSynced || (join && serf.joins > 0)
-          serf.engine.mergeState(performance.now(), state, isJoining && !replayEvents)
+          serf.engine.mergeState(globalNow(), state, isJoining && !replayEvents)
         },
         ackPayload: () => encodeCoordinate(serf.engine.vivaldi.own),
         pingComplete: ({ name }, rttMs, payload) => serf.engine.probed(name, rttMs, payload),
@@ -154,13 +154,15 @@ export class Serf implements AsyncDisposable {
         if (type === 'member-leave') list.internal.dismiss(member.name)
         this.output.emit({ type, member })
       },
-      userEvent: (event) => this.output.emit({ ...event, type: 'user' }),
+      // The application gets a copy of the payload, because the original is sent in later push/pulls.
+      userEvent: (event) =>
+        this.output.emit({ ...event, payload: ownBuffer(event.payload), type: 'user' }),
       query: (query) => this.asked(query),
       dropped: (reason, count) => this.drops.count(reason, count),
     })
     list.on('event', (event) => this.follow(event))
     this.reaper = setInterval(() => {
-      this.engine.members.expire(performance.now(), list.settings.reconnectTimeoutMs)
+      this.engine.members.expire(globalNow(), list.settings.reconnectTimeoutMs)
     }, REAP_INTERVAL_MS).unref()
   }
 
@@ -223,7 +225,7 @@ export class Serf implements AsyncDisposable {
   ): void {
     this.checkPresent()
     this.engine.sendEvent(
-      performance.now(),
+      globalNow(),
       checkedName(name),
       payloadBytes(payload),
       options.coalesce === true,
@@ -274,7 +276,7 @@ export class Serf implements AsyncDisposable {
     this.checkPresent()
     const fits = Buffer.byteLength(checkedName(name)) <= limits.nameBytes
     check(fits && name !== this.local.name, 'name', 'the name of another member')
-    const intent = this.engine.intend(performance.now(), 'leave', name, options.prune === true)
+    const intent = this.engine.intend(globalNow(), 'leave', name, options.prune === true)
     await this.spread(intent, BROADCAST_TIMEOUT_MS)
   }
 
@@ -363,11 +365,11 @@ export class Serf implements AsyncDisposable {
 
   private follow(event: MemberlistEvent): void {
     const { type } = event
-    if (type === 'message') this.engine.receive(performance.now(), event.bytes)
+    if (type === 'message') this.engine.receive(globalNow(), event.bytes)
     else if (type === 'join' || type === 'update' || type === 'alive')
       this.engine.present(event.member)
     else if ((type === 'leave' || type === 'fail') && !event.member.local) {
-      this.engine.members.gone(performance.now(), event.member.name, type === 'leave')
+      this.engine.members.gone(globalNow(), event.member.name, type === 'leave')
       this.engine.outbox.release()
       if (this.spreading.size > 0 && !this.hasPeers) for (const end of this.spreading) end()
     }
@@ -400,10 +402,10 @@ export class Serf implements AsyncDisposable {
 
   private asked(query: QueryMessage): void {
     const { name, payload, source, timeoutMs } = query
-    const deadline = performance.now() + timeoutMs
+    const deadline = globalNow() + timeoutMs
     let isAnswered = false
     const respond: QueryEvent['respond'] = (response) => {
-      if (isAnswered || this.isShutDown || performance.now() > deadline) return false
+      if (isAnswered || this.isShutDown || globalNow() > deadline) return false
       this.engine.queries.respond(query, payloadBytes(response))
       isAnswered = true
       return true
@@ -411,7 +413,7 @@ export class Serf implements AsyncDisposable {
     const event: QueryEvent = {
       type: 'query',
       name,
-      payload,
+      payload: ownBuffer(payload),
       from: source.name,
       timeoutMs,
       respond,
@@ -422,10 +424,10 @@ export class Serf implements AsyncDisposable {
 
   private async depart(timeoutMs: number): Promise<void> {
     const { memberlist: list, engine } = this
-    const deadline = performance.now() + timeoutMs
-    const remainingMs = (): number => Math.max(1, Math.round(deadline - performance.now()))
+    const deadline = globalNow() + timeoutMs
+    const remainingMs = (): number => Math.max(1, Math.round(deadline - globalNow()))
     await this.gossipEvents(deadline - timeoutMs / 2)
-    const intent = engine.intend(performance.now(), 'leave')
+    const intent = engine.intend(globalNow(), 'leave')
     // Do not gossip our leave if another process has taken our name, because the cluster would
     // apply it to that process.
     if (list.nameTakenBy === undefined) {
@@ -436,7 +438,7 @@ export class Serf implements AsyncDisposable {
       await this.spread(intent, remainingMs() / 2)
     }
     clearInterval(this.reaper)
-    engine.members.gone(performance.now(), this.local.name, true)
+    engine.members.gone(globalNow(), this.local.name, true)
     await list.leave({ timeoutMs: remainingMs() }).finally(() => engine.outbox.close())
     const lingerMs = LINGER_INTERVALS * list.settings.gossipIntervalMs
     if (this.hasPeers) await this.wait(Math.min(lingerMs, remainingMs()))
@@ -449,8 +451,8 @@ export class Serf implements AsyncDisposable {
    */
   private async gossipEvents(deadline: number): Promise<void> {
     const isOwed = (): boolean => this.engine.outbox.size > 0 && (this.hasPeers || this.joins > 0)
-    while (isOwed() && !this.isShutDown && performance.now() < deadline) {
-      await this.wait(Math.min(EVENTS_POLL_MS, deadline - performance.now()))
+    while (isOwed() && !this.isShutDown && globalNow() < deadline) {
+      await this.wait(Math.min(EVENTS_POLL_MS, deadline - globalNow()))
     }
   }
 

@@ -52,7 +52,7 @@ test('a query accepts one response from each member, and ends when its signal fi
   expect((await replies.next()).value).toEqual({
     type: 'response',
     from: 'a',
-    payload: Uint8Array.of(49),
+    payload: Buffer.of(49),
   })
   stop.abort()
   await expect(replies.next()).rejects.toMatchObject({ name: 'AbortError' })

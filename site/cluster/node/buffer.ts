@@ -1,5 +1,9 @@
 /** As much of Node's `Buffer` as the protocol uses, for browsers. */
 export class Buffer extends Uint8Array {
+  static alloc(length: number): Buffer {
+    return new Buffer(length)
+  }
+
   static allocUnsafeSlow(length: number): Buffer {
     return new Buffer(length)
   }

@@ -186,7 +186,7 @@ describe('hearsay keys', () => {
       /AES-128 +encrypts\n374708fff7719dd5 +AES-128 +decrypts/,
     )
     await ask(['keys', 'remove', '374708fff7719dd5'])
-    expect(list.keyring?.keys).toEqual([new Uint8Array(16).fill(1)])
+    expect(list.keyring?.keys).toEqual([Buffer.alloc(16, 1)])
     expect((await ask(['keys', 'remove', next])).failure).toMatchObject({
       exitCode: 1,
       code: 'ERR_KEY',

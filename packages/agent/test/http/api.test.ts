@@ -231,7 +231,7 @@ describe('The HTTP API for operators', () => {
     expect(await send('DELETE', { key: '374708fff7719dd5' })).toMatchObject({
       keys: [{ bytes: 16, primary: true }],
     })
-    expect(list.keyring?.keys).toEqual([new Uint8Array(16).fill(1)])
+    expect(list.keyring?.keys).toEqual([Buffer.alloc(16, 1)])
   })
 
   test('answers "not found" for an unknown key id, instead of treating the id as a key of the wrong length', async () => {

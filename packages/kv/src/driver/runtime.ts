@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto'
+import { globalNow } from '@hearsay/memberlist/internal'
 
 export type CancelTimer = () => void
 
@@ -26,7 +27,7 @@ export interface KvRuntime {
 
 export const systemRuntime: KvRuntime = {
   clock: {
-    now: () => performance.now(),
+    now: globalNow,
     wallNow: () => Date.now(),
     after: (delayMs, task, keepsAlive = false) => {
       const timer = setTimeout(task, delayMs)

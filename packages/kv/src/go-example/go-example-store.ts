@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
 import type { Delegate, Memberlist, MemberlistEvent, Optional } from '@hearsay/memberlist'
+import { ownBuffer } from '@hearsay/memberlist/internal'
 import { calls } from '../calls.generated.ts'
 import { checkCondition } from '../checks.ts'
 import { KvError } from '../errors.ts'
@@ -94,7 +95,8 @@ class GoExampleStore extends BaseStore implements KvStore {
 
   get(key: string): Entry | undefined {
     checkExampleKey(key)
-    return this.replica.items.get(key)
+    const entry = this.replica.items.get(key)
+    return entry && { ...entry, value: ownBuffer(entry.value) }
   }
 
   /**
@@ -183,7 +185,7 @@ class GoExampleStore extends BaseStore implements KvStore {
     this.checkLoad()
     const current = this.replica.items.get(key)
     checkCondition(key, current?.version, options)
-    const value = given && new Uint8Array(given)
+    const value = given && ownBuffer(given)
     if (value !== undefined && !this.replica.checkRoom(key, value)) throw this.replica.fullError()
     const version = this.replica.write(key, value, this.memberlist?.local.name ?? '')
     const sent = this.stored().then(() => {

@@ -69,7 +69,7 @@ export class ExampleReplica implements BatchSource<Batch> {
    * Applies a local write and returns its version. Wait for `saver.stored()` before you send the
    * write to other members.
    */
-  write(key: string, value: Uint8Array | undefined, origin: string): string {
+  write(key: string, value: Buffer | undefined, origin: string): string {
     const before = this.items.get(key)
     const version = this.apply(key, value, origin)
     this.written.push({ key, entry: this.items.get(key), before })
@@ -77,7 +77,7 @@ export class ExampleReplica implements BatchSource<Batch> {
   }
 
   /** Changes the map, notifies the listeners, and schedules the change to be stored. */
-  apply(key: string, value: Uint8Array | undefined, origin: string): string {
+  apply(key: string, value: Buffer | undefined, origin: string): string {
     const version = `${this.instanceId}-${(this.versions++).toString(16).padStart(10, '0')}`
     if (value !== undefined) this.set({ key, value, version, origin, modifiedAt: Date.now() })
     else if (this.items.delete(key)) {

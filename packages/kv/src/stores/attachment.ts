@@ -51,8 +51,7 @@ export async function attach(
   driver.start(
     list.local.name,
     (member, data) => links.ask(member, MAP_HANDLER, { form: BYTES, data }).then(Boolean),
-    // An application's fake of a member may lack this call.
-    (member) => list.internal.messages?.stalledMs?.(member) ?? Number.POSITIVE_INFINITY,
+    (member) => list.internal.messages.stalledMs(member),
   )
   // Only members that announce a key/value store (`map`) become peers. Go programs, Serf and some
   // agents have no store.

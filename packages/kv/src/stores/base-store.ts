@@ -26,6 +26,7 @@ import { Departure, type Sender } from './departure.ts'
 import { Readiness } from './readiness.ts'
 
 export interface EntryPage {
+  /** The values may be the store's own, so the application must get copies. */
   readonly entries: Entry[]
   /** The key after which the next page starts, or undefined on the last page. */
   readonly next: string | undefined

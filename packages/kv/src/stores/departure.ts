@@ -1,4 +1,5 @@
 import type { Memberlist } from '@hearsay/memberlist'
+import { globalNow } from '@hearsay/memberlist/internal'
 import { namesText } from './names-text.ts'
 
 /**
@@ -75,7 +76,7 @@ export class Departure {
 
   private async sendWithin(timeoutMs: number): Promise<void> {
     if (this.sender.peers().length === 0) return
-    const startedAt = performance.now()
+    const startedAt = globalNow()
     let timer: NodeJS.Timeout | undefined
     const deadline = { isOver: false }
     const timedOut = new Promise<void>((resolve) => {
@@ -91,7 +92,7 @@ export class Departure {
     }
     clearTimeout(timer)
     if (lacking.length === 0) return
-    const waitedMs = deadline.isOver ? timeoutMs : performance.now() - startedAt
+    const waitedMs = deadline.isOver ? timeoutMs : globalNow() - startedAt
     this.store.warn(
       `Some writes may not have reached ${namesText(lacking)} ` +
         `within ${Math.round(waitedMs)} ms. Check the network, or give leave() a longer timeoutMs.`,

@@ -1,5 +1,6 @@
 // Converts a replica's writes into the entries and changes that users see.
 
+import { ownBuffer } from '@hearsay/memberlist/internal'
 import { type PackedValue, unpack, versionText, type Write } from '../replica/write.ts'
 import type { Entry } from '../store.ts'
 import { putOf } from '../watching/change-log.ts'
@@ -11,8 +12,14 @@ export type PackedEntry = EntryWith<PackedValue>
 
 const nothing = new Uint8Array(0)
 
+/** Returns an entry that the application owns. */
 export function entryOf(write: Write): Entry {
-  return entryWith(write, write.plainValue ?? nothing)
+  return entryWith(write, ownBuffer(write.value ?? nothing))
+}
+
+/** Returns an entry whose value may be the replica's own. */
+export function sharedEntryOf(write: Write): Entry {
+  return entryWith(write, unpack(write.packedValue ?? nothing))
 }
 
 export function packedEntryOf(write: Write): PackedEntry {

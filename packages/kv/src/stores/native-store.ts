@@ -28,7 +28,7 @@ import { Listeners } from '../watching/listeners.ts'
 import { attach } from './attachment.ts'
 import { BaseStore, type BatchEntry, type BatchResult, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
-import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
+import { entryOf, type PackedEntry, packedEntryOf, sharedEntryOf, WrittenPut } from './entries.ts'
 
 /** The options of `openNativeStore`. */
 export interface NativeStoreOptions extends Optional<KvSettings> {
@@ -274,7 +274,7 @@ export class NativeStore extends BaseStore implements KvStore {
   }
 
   protected page(prefix: string, after: string | undefined, max: number): EntryPage {
-    return this.pageOf({ prefix, after, max }, entryOf)
+    return this.pageOf({ prefix, after, max }, sharedEntryOf)
   }
 
   private pageOf<Item>(
@@ -367,7 +367,7 @@ export class NativeStore extends BaseStore implements KvStore {
         return
       case 'delete':
       case 'expire': {
-        const { key, version, origin } = entryOf(event.write)
+        const { key, version, origin } = packedEntryOf(event.write)
         this.listeners.changed({ type: event.type, key, version, origin })
         return
       }

@@ -2,6 +2,7 @@
 // a key that exists elsewhere. `store.ready()` waits until the keys have been copied.
 
 import type { Memberlist } from '@hearsay/memberlist'
+import { globalNow } from '@hearsay/memberlist/internal'
 import { checkRange } from '../checks.ts'
 import { KvError } from '../errors.ts'
 import { CopyMachine, type CopyPhase, type CopyProgress } from '../replica/copy-machine.ts'
@@ -52,21 +53,21 @@ export class Readiness {
     const { timeoutMs = DEFAULT_TIMEOUT_MS, searchMs, signal } = options
     checkRange('timeoutMs', timeoutMs, 0, Number.MAX_SAFE_INTEGER)
     if (searchMs !== undefined) checkRange('searchMs', searchMs, 0, Number.MAX_SAFE_INTEGER)
-    const deadline = performance.now() + timeoutMs
+    const deadline = globalNow() + timeoutMs
     this.machine ??= new CopyMachine(searchMsOf(this.list))
     for (;;) {
       this.checkRunning(signal)
       this.store.setWaiting(true)
       const progress = this.store.progress()
       const { isJoining } = this.list.internal
-      const phase = this.machine.update(performance.now(), progress, isJoining, searchMs)
+      const phase = this.machine.update(globalNow(), progress, isJoining, searchMs)
       if (phase === 'copied' || phase === 'alone') {
         this.store.setWaiting(false)
         return phase
       }
       const awaited = phase === 'interrupted' ? progress.lost : progress.awaited
       if (awaited.length > 0 && this.store.isFull()) throw fullError(awaited)
-      if (performance.now() >= deadline) throw timeoutError(timeoutMs, phase, awaited)
+      if (globalNow() >= deadline) throw timeoutError(timeoutMs, phase, awaited)
       await new Promise((resolve) => setTimeout(resolve, POLL_MS))
     }
   }

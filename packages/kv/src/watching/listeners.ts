@@ -3,7 +3,7 @@ import { detached, printWarning, reasonOf } from '@hearsay/memberlist/internal'
 import type { KvError } from '../errors.ts'
 import type { KvEventMap, KvEventName, KvWarning } from '../store.ts'
 import { ChangeLog } from './change-log.ts'
-import type { ChangeWithoutCursor, LazyPut } from './stored-change.ts'
+import { type ChangeWithoutCursor, type LazyPut, ownChange } from './stored-change.ts'
 
 const WARNING_INTERVAL_MS = 60_000
 
@@ -103,7 +103,8 @@ export class Listeners {
     for (const [name, event] of events) {
       for (const listener of this.emitter.listeners(name)) {
         try {
-          const result = detached((): unknown => listener.call(this.emitter, event))
+          const own = name === 'change' ? ownChange(event) : event
+          const result = detached((): unknown => listener.call(this.emitter, own))
           if (result instanceof Promise) result.catch((error: unknown) => this.failed(name, error))
         } catch (error) {
           if (name === 'dropped') uncaught.push(error)

@@ -1,3 +1,4 @@
+import { ownBuffer } from '@hearsay/memberlist/internal'
 import type { Change } from '../store.ts'
 
 /** A change of one key. Resets are not in the log: each watcher creates its own. */
@@ -23,4 +24,12 @@ export type StoredChange = KeyChange | ChangeWithoutCursor | LazyPut
 
 export function valueBytesOf(change: StoredChange): number {
   return 'value' in change ? change.value.length : 0
+}
+
+/** Returns the change with a value that the application owns. The log's values are the store's. */
+export function ownChange(change: Change): Change {
+  // With a spread, Node 20 would create a new hidden class for each change.
+  return change.type === 'put'
+    ? Object.assign({}, change, { value: ownBuffer(change.value) })
+    : change
 }

@@ -2,6 +2,7 @@ import { onAbort } from '@hearsay/memberlist/internal'
 import type { Change, Entry } from '../store.ts'
 import { type ChangeLog, putOf } from './change-log.ts'
 import { LogReader } from './log-reader.ts'
+import { ownChange } from './stored-change.ts'
 import type { Selection } from './subscriptions.ts'
 
 interface WatcherSource {
@@ -30,6 +31,8 @@ type Result = IteratorResult<Change, undefined>
  * again before the previous call has resolved, and the calls resolve in order.
  */
 export class Watcher implements AsyncIterableIterator<Change, undefined> {
+  /** False for the agent, which only encodes the values, and does so once for all its watchers. */
+  copiesValues = true
   private readonly source: WatcherSource
   private readonly unwatch: () => void
   private readonly reader: LogReader
@@ -92,7 +95,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
       if (change === undefined && !this.closed) return
       const resolve = this.pendingReads.shift()
       if (change === undefined) resolve?.({ done: true, value: undefined })
-      else resolve?.({ done: false, value: change })
+      else resolve?.({ done: false, value: this.copiesValues ? ownChange(change) : change })
     }
   }
 
@@ -139,4 +142,10 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
  */
 export function cursorOf(watch: AsyncIterator<Change>): string {
   return watch instanceof Watcher ? watch.cursor : '0'
+}
+
+/** Makes a watch yield the store's own values, which the caller must not change. */
+export function withoutCopies<Watch extends AsyncIterator<Change>>(watch: Watch): Watch {
+  if (watch instanceof Watcher) watch.copiesValues = false
+  return watch
 }

@@ -149,7 +149,7 @@ describe('A write to the Go example store', () => {
     })
     const mark = Buffer.from('\ufeffmarked')
     await store.put('key', mark)
-    expect(store.get('key')?.value).toEqual(new Uint8Array(mark))
+    expect(store.get('key')?.value).toEqual(mark)
   })
 
   test('checks ifAbsent and ifVersion against the local entry', async () => {

@@ -16,7 +16,7 @@ it('The change log builds a lazily appended change only once, when it is first r
 it('A watcher that reads late still gets the values that have since been replaced', async () => {
   await using store = await openNativeStore()
   const watcher = store.watch({ key: 'k' })
-  const values = [Uint8Array.of(200, 0), new Uint8Array(600).fill(1), Uint8Array.of(3)]
+  const values = [Buffer.of(200, 0), Buffer.alloc(600, 1), Buffer.of(3)]
   for (const value of values) await store.put('k', value)
   await store.delete('k')
   for (const value of values) expect((await watcher.next()).value.value).toStrictEqual(value)

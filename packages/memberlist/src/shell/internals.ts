@@ -1,4 +1,4 @@
-import type { Endpoint } from '../transport/transport.ts'
+import type { Endpoint, Transport } from '../transport/transport.ts'
 import { UdpTcpTransport } from '../transport/udp-tcp.ts'
 import { bytesFromText } from '../wire/text.ts'
 import type { JoinOutcome, JoinResult } from './join/join.ts'
@@ -23,12 +23,13 @@ export interface MemberlistInternals {
    * object, so that reliable messages can use them.
    */
   readonly messages: Messages
+  readonly transport: Transport
   /** The member's links. The first `MemberLinks.open` sets them, and `shutdown` closes them. */
   links?: SharedLinks
-  /** The work that `leave` waits for. An application's fake of a member may lack it. */
-  readonly unfinished?: UnfinishedWork
-  /** Warns that a callback has failed. An application's fake of a member may lack it. */
-  callbackFailed?(what: string, error: unknown): void
+  /** The work that `leave` waits for. */
+  readonly unfinished: UnfinishedWork
+  /** Warns that a callback has failed. */
+  callbackFailed(what: string, error: unknown): void
   /**
    * A warning message with advice. It is set when a test shows that a peer cannot reach our
    * advertised address, and cleared when a peer does reach it.
@@ -126,6 +127,7 @@ export function createInternals(
 ): MemberlistInternals {
   const internals: MemberlistInternals = {
     messages: new Messages(node),
+    transport: node.transport,
     unfinished: node.unfinished,
     callbackFailed: (what, error) => node.warnings.callbackFailed(what, error),
     get addressProblem() {

@@ -26,7 +26,7 @@ export interface Member {
    * The metadata that the member's application has set, at most 512 bytes. You may change this
    * copy.
    */
-  readonly meta: Uint8Array
+  readonly meta: Buffer
   /** The member's capabilities beyond memberlist. Undefined if it has none, as with Go programs. */
   readonly speaks: Speaks | undefined
   readonly protocol: VersionRange

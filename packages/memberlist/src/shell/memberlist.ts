@@ -11,6 +11,7 @@ import { abortedError, untilAborted } from '../transport/errors.ts'
 import type { Endpoint } from '../transport/transport.ts'
 import { Keyring } from '../wire/keyring.ts'
 import { messageBudget } from '../wire/packet-security.ts'
+import { ownBuffer } from '../wire/span.ts'
 import type { Speaks } from '../wire/speaks.ts'
 import { bytesFromText } from '../wire/text.ts'
 import type { AbortOptions, BroadcastOptions, TellOptions } from './call-options.ts'
@@ -402,14 +403,14 @@ export class Memberlist implements AsyncDisposable {
   async ping(
     to: string | Member,
     options: AbortOptions = {},
-  ): Promise<{ readonly roundTripMs: number; readonly payload: Uint8Array }> {
+  ): Promise<{ readonly roundTripMs: number; readonly payload: Buffer }> {
     this.node.checkOpen()
     if (options.signal?.aborted) throw abortedError(options.signal, `Pinging ${nameOf(to)}`)
     const record = this.recordOf(nameOf(to))
     const result = await this.node.ping(record, options.signal)
     this.node.checkOpen()
     if (result?.roundTripMs !== undefined) {
-      return { roundTripMs: result.roundTripMs, payload: result.payload }
+      return { roundTripMs: result.roundTripMs, payload: ownBuffer(result.payload) }
     }
     const { probeTimeoutMs } = this.settings
     throw new MemberlistError(
@@ -548,7 +549,7 @@ export class Memberlist implements AsyncDisposable {
    * @example
    * ```ts
    * list.on('fail', ({ member }) => console.log(`${member.name} has failed`))
-   * list.on('message', ({ bytes, from }) => console.log(from?.name, Buffer.from(bytes).toString()))
+   * list.on('message', ({ bytes, from }) => console.log(from?.name, bytes.toString()))
    * ```
    */
   on<Type extends EventName>(name: Type, listener: EventListener<Type>): this {

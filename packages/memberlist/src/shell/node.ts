@@ -19,6 +19,7 @@ import { localFailure } from '../transport/local-failure.ts'
 import type { Endpoint, StreamConnection, Transport } from '../transport/transport.ts'
 import { bytesFromHost } from '../wire/host.ts'
 import type { RejectionReason } from '../wire/rejection.ts'
+import { asBuffer, ownBuffer } from '../wire/span.ts'
 import { Events } from './events/emitter.ts'
 import { Snapshots } from './events/snapshot.ts'
 import { Warnings } from './events/warnings.ts'
@@ -145,7 +146,8 @@ export class MemberlistNode implements Effects, Parts {
   ): boolean {
     if (channels.packetOut.hasSubscribers) {
       const kind = packetKind(type)
-      channels.packetOut.publish({ member: this.prepared.name, bytes, host, port, kind, messages })
+      const member = this.prepared.name
+      channels.packetOut.publish({ member, bytes: asBuffer(bytes), host, port, kind, messages })
     }
     return this.tunnel.send(bytes, host, port, type)
   }
@@ -295,7 +297,7 @@ export class MemberlistNode implements Effects, Parts {
   private readonly packet = (bytes: Uint8Array, host: string, port: number): void => {
     if (this.isClosed) return
     if (channels.packetIn.hasSubscribers) {
-      channels.packetIn.publish({ member: this.prepared.name, bytes, host, port })
+      channels.packetIn.publish({ member: this.prepared.name, bytes: asBuffer(bytes), host, port })
     }
     this.engine.packet(this.clock.now(), bytes, host, port)
   }
@@ -317,7 +319,7 @@ export class MemberlistNode implements Effects, Parts {
     const known = engine.member(record.name.bytes)
     if (known === undefined) return
     const member = snapshots.of(known)
-    const notify = (): void => delegate.pingComplete?.(member, roundTripMs, payload)
+    const notify = (): void => delegate.pingComplete?.(member, roundTripMs, ownBuffer(payload))
     realTimers.queueMicrotask(
       () => void this.warnings.guardedAsync('pingComplete', notify, undefined),
     )

@@ -22,6 +22,8 @@ export class StreamCounters {
   failed = 0
   /** The number of push/pulls that could not reach a member which does answer over UDP. */
   blocked = 0
+  /** The number of push/pulls without the application's state, because `localState` failed. */
+  localStateFailures = 0
   bytesSent = 0
   bytesReceived = 0
   /**

@@ -1,5 +1,9 @@
 import type { CancelTimer, Clock } from '../clock.ts'
 import { judgeLateness, type Timer } from '../core/index.ts'
+import { printWarning } from '../user-errors.ts'
+
+/** No real timer fires this early. */
+const FAKED_MS = 100
 
 export interface TimersOptions {
   readonly clock: Clock
@@ -13,6 +17,7 @@ export interface TimersOptions {
 interface Pending {
   readonly timer: Timer
   readonly dueAt: number
+  earlyWakes: number
   cancel: CancelTimer | undefined
 }
 
@@ -38,6 +43,7 @@ export class Timers {
   /** The timers that are held back until the sockets have been read. */
   private late: Timer[] | undefined
   private closed = false
+  private hasWarned = false
 
   constructor(options: TimersOptions) {
     this.options = options
@@ -45,7 +51,12 @@ export class Timers {
 
   set(timer: Timer, delayMs: number): void {
     if (this.closed) return
-    const pending: Pending = { timer, dueAt: this.options.clock.now() + delayMs, cancel: undefined }
+    const pending: Pending = {
+      timer,
+      dueAt: this.options.clock.now() + delayMs,
+      earlyWakes: 0,
+      cancel: undefined,
+    }
     this.pending.add(pending)
     this.wait(pending, delayMs)
   }
@@ -68,6 +79,8 @@ export class Timers {
   private readonly onTimeout = (pending: Pending): void => {
     const latenessMs = this.options.clock.now() - pending.dueAt
     if (latenessMs <= -1) {
+      // A timer that was set before a test faked the clock is early too, but only once.
+      if (latenessMs < -FAKED_MS && ++pending.earlyWakes > 1) this.warnOfFakeTimers()
       this.wait(pending, -latenessMs)
       return
     }
@@ -79,6 +92,14 @@ export class Timers {
       this.late = [pending.timer]
       void this.fireLate(latenessMs)
     }
+  }
+
+  private warnOfFakeTimers(): void {
+    if (this.hasWarned) return
+    this.hasWarned = true
+    printWarning(
+      'The timers are faked but the clock is not, so this member does not follow them. With node:test, mock Date too. With other fake timers, fake performance too.',
+    )
   }
 
   private async fireLate(latenessMs: number): Promise<void> {

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers'
 import { calls } from '../calls.generated.ts'
 import { MemberlistError } from '../errors.ts'
+import { ownBuffer } from '../wire/span.ts'
 import { endpointText, isIPv6Host } from './address.ts'
 import { checkBindAddress } from './bind.ts'
 import { createCounters, isPacketRefused, type TransportCounters } from './counters.ts'
@@ -22,9 +23,7 @@ export interface MemoryNetworkOptions {
    * Decides whether each packet is lost, or how long it is delayed. To change this later, assign to
    * the network's `packetFate` property. Default: no delay, so packets are delivered in order.
    */
-  readonly packetFate?:
-    | ((from: Endpoint, to: Endpoint, bytes: Uint8Array) => PacketFate)
-    | undefined
+  readonly packetFate?: ((from: Endpoint, to: Endpoint, bytes: Buffer) => PacketFate) | undefined
   /**
    * Runs a task after a delay. Tasks with a delay of 0 must run after the caller has returned, in
    * the order in which they were scheduled. A test with its own clock passes its own function.
@@ -50,12 +49,13 @@ export interface MemoryTransportOptions {
 /**
  * A network within the process, for tests of applications. Its transports behave like UDP and TCP,
  * without sockets. Everything is delivered asynchronously and in order, so that each run is the
- * same. Use `packetFate` to drop or delay packets. Without it, no packet is delayed.
+ * same. Use `packetFate` to drop or delay packets. Without it, no packet is delayed. A member's
+ * links use this network too, and so does its store.
  *
  * Its memory is limited by the receive buffers and high-water marks of its transports.
  */
 export class MemoryNetwork {
-  packetFate: (from: Endpoint, to: Endpoint, bytes: Uint8Array) => PacketFate
+  packetFate: (from: Endpoint, to: Endpoint, bytes: Buffer) => PacketFate
   private readonly schedule: (task: () => void, delayMs: number) => void
   private readonly transports = new Map<string, MemoryTransport>()
   /** The partition group of each endpoint, while the network is partitioned. */
@@ -102,9 +102,20 @@ export class MemoryNetwork {
   /**
    * Partitions the network, so that endpoints reach only their own group. An endpoint in no group
    * reaches all groups. This replaces an earlier partition. Streams between groups break at their
-   * next write.
+   * next write, and so do links.
+   * @example
+   * ```ts
+   * network.partition([one.bound], [two.bound, three.bound])
+   * ```
+   * @throws MemberlistError ERR_CONFIG
    */
   partition(...groups: readonly (readonly Endpoint[])[]): void {
+    if (groups.length < 2 || !groups.every(isGroup)) {
+      throw new MemberlistError(
+        'ERR_CONFIG',
+        'MemoryNetwork.partition takes two or more arrays of { host, port }, as in partition([one.bound], [two.bound]).',
+      )
+    }
     this.heal()
     for (const [index, group] of groups.entries()) {
       for (const { host, port } of group) this.groups.set(endpointText(host, port), index)
@@ -157,6 +168,12 @@ export class MemoryNetwork {
   }
 }
 
+function isGroup(group: unknown): boolean {
+  const isEndpoint = (given: Partial<Endpoint> | null): boolean =>
+    typeof given?.host === 'string' && typeof given.port === 'number' && given.port > 0
+  return Array.isArray(group) && group.every(isEndpoint)
+}
+
 /** A transport on a `MemoryNetwork`. */
 export class MemoryTransport implements Transport {
   readonly local: Endpoint
@@ -164,7 +181,8 @@ export class MemoryTransport implements Transport {
   readonly counters: TransportCounters = createCounters()
   /** @internal */
   readonly isDeterministic = true
-  private readonly network: MemoryNetwork
+  /** @internal */
+  readonly network: MemoryNetwork
   private readonly streams: Streams
   private readonly receiveBufferBytes: number
   private handler: TransportHandler | undefined
@@ -196,9 +214,10 @@ export class MemoryTransport implements Transport {
     counters.packetsOut++
     counters.packetBytesOut += bytes.length
     const to = { host, port }
-    const fate = network.packetFate(local, to, bytes)
+    const copy = ownBuffer(bytes)
+    const fate = network.packetFate(local, to, copy)
     if (fate !== 'lost' && network.reaches(local, to)) {
-      network.at(host, port)?.expect(Uint8Array.from(bytes), local, fate)
+      network.at(host, port)?.expect(copy, local, fate)
     }
     return true
   }

@@ -1,7 +1,7 @@
 import { createSecretKey, type KeyObject, timingSafeEqual } from 'node:crypto'
 import { MemberlistError } from '../errors.ts'
 import { keyBytes } from './secret-key.ts'
-import { copyBytes } from './span.ts'
+import { copyBytes, ownBuffer } from './span.ts'
 
 export type AesCipher = 'aes-128-gcm' | 'aes-192-gcm' | 'aes-256-gcm'
 
@@ -23,7 +23,7 @@ interface Entry extends PreparedKey {
  * The number of keys is not limited. For a packet that was encrypted with a later key, each earlier
  * key costs one failed decryption.
  *
- * The methods also take keys in base64. In TypeScript, declare a `Base64Keyring` to pass those.
+ * The methods also take keys in base64.
  */
 export class Keyring {
   /**
@@ -50,13 +50,13 @@ export class Keyring {
   }
 
   /** Copies of the keys, the primary key first. */
-  get keys(): readonly Uint8Array[] {
-    return this.entries.map((entry) => entry.bytes.slice())
+  get keys(): readonly Buffer[] {
+    return this.entries.map((entry) => ownBuffer(entry.bytes))
   }
 
   /** A copy of the primary key. Undefined if there is no key. */
-  get primary(): Uint8Array | undefined {
-    return this.entries[0]?.bytes.slice()
+  get primary(): Buffer | undefined {
+    return this.keys[0]
   }
 
   /** The imported keys, with the primary key first. Each change creates a new array. */
@@ -64,7 +64,7 @@ export class Keyring {
     return this.entries
   }
 
-  has(key: Uint8Array): boolean {
+  has(key: Uint8Array | string): boolean {
     return this.find(key) !== undefined
   }
 
@@ -73,7 +73,7 @@ export class Keyring {
    * the primary key.
    * @throws MemberlistError ERR_KEY: the key does not have 16, 24 or 32 bytes
    */
-  add(key: Uint8Array): void {
+  add(key: Uint8Array | string): void {
     const given = decoded(key)
     const cipher = cipherFor(given)
     if (this.has(given)) return
@@ -85,7 +85,7 @@ export class Keyring {
    * Makes a key the primary key.
    * @throws MemberlistError ERR_KEY: the key is not in the keyring
    */
-  use(key: Uint8Array): void {
+  use(key: Uint8Array | string): void {
     const found = this.find(key)
     if (found === undefined) {
       throw new MemberlistError(
@@ -102,7 +102,7 @@ export class Keyring {
    * Removes a key. Does nothing if it is not there.
    * @throws MemberlistError ERR_KEY: it is the primary key
    */
-  remove(key: Uint8Array): void {
+  remove(key: Uint8Array | string): void {
     const found = this.find(key)
     if (found === undefined) return
     if (found === this.entries[0]) {
@@ -122,17 +122,6 @@ export class Keyring {
       (entry) => entry.bytes.length === key.length && timingSafeEqual(entry.bytes, key),
     )
   }
-}
-
-/**
- * The type of a `Keyring` whose methods are called with keys in base64. Every keyring can be assigned
- * to it. `Keyring` itself declares only bytes, so that its fakes and wrappers need not handle text.
- */
-export interface Base64Keyring extends Keyring {
-  has(key: Uint8Array | string): boolean
-  add(key: Uint8Array | string): void
-  use(key: Uint8Array | string): void
-  remove(key: Uint8Array | string): void
 }
 
 /** Objects pass unchanged, because bytes from another realm are no instance of `Uint8Array`. */

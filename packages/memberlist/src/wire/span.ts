@@ -1,8 +1,25 @@
+import { Buffer } from 'node:buffer'
+
 export const EMPTY: Uint8Array = new Uint8Array(0)
 
 /** Copies the bytes. `slice` would not do, because on a Buffer it shares the memory. */
 export function copyBytes(bytes: Uint8Array, start = 0, end: number = bytes.length): Uint8Array {
   return new Uint8Array(bytes.subarray(start, end))
+}
+
+/**
+ * @internal Copies bytes for the application. The copy is not in Node's shared pool, so its `buffer`
+ * shows no other data, and keeping it holds no other memory.
+ */
+export function ownBuffer(bytes: Uint8Array): Buffer {
+  const copy = Buffer.alloc(bytes.length)
+  copy.set(bytes)
+  return copy
+}
+
+/** @internal Returns the bytes as a Buffer that shares their memory. */
+export function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 export function equalBytes(one: Uint8Array, other: Uint8Array): boolean {

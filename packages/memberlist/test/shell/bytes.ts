@@ -1,5 +1,5 @@
-export function bytes(word: string): Uint8Array {
-  return new TextEncoder().encode(word)
+export function bytes(word: string): Buffer {
+  return Buffer.from(word)
 }
 
 export function text(given: Uint8Array): string {

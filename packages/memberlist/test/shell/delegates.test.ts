@@ -143,6 +143,7 @@ describe('the merge delegate', () => {
 
   it.each([
     ['returning false', () => false],
+    ['returning a reason', () => 'wrong cluster'],
     ['resolving with false', () => Promise.resolve(false)],
     [
       'throwing',
@@ -194,6 +195,14 @@ describe('the merge delegate', () => {
 })
 
 describe('the alive delegate', () => {
+  it('keeps a member out if it forgets to return a boolean', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', { delegate: { alive: () => undefined }, ...quiet })
+    await cluster.join(await cluster.start('b', quiet), a)
+    await cluster.elapse(1_000)
+    expect(view(a)).toEqual({ a: 'alive' })
+  })
+
   it('keeps a member out by returning false or by throwing', async () => {
     await using cluster = new VirtualCluster()
     const delegate: Delegate = {

@@ -54,7 +54,7 @@ describe('the diagnostics channels', () => {
   it("publish each sent and received packet, with its bytes and the peer's address", async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'], { probeIntervalMs: 0, gossipIntervalMs: 0 })
-    const packet = Uint8Array.from([8, ...bytes('hi')])
+    const packet = Buffer.from([8, ...bytes('hi')])
     const send = async (): Promise<void> => {
       await a.send('b', bytes('hi'))
       await settle()
@@ -63,7 +63,7 @@ describe('the diagnostics channels', () => {
     const [into] = await published('packetIn', send)
     expect(out).toMatchObject({ member: 'a', host: '10.0.0.2', port: 7946, kind: 'gossip' })
     expect(into).toEqual({ member: 'b', bytes: out.bytes, host: '10.0.0.1', port: 7946 })
-    expect((out.bytes as Uint8Array).slice(-packet.length)).toEqual(packet)
+    expect(out.bytes.subarray(-packet.length)).toEqual(packet)
   })
 
   it("publish each sent packet's kind and number of messages", async () => {

@@ -343,7 +343,7 @@ describe('ping()', () => {
   it('returns an empty payload if the peer adds none', async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a', 'b'])
-    expect((await cluster.finish(a.ping('b'))).payload).toEqual(new Uint8Array(0))
+    expect((await cluster.finish(a.ping('b'))).payload).toEqual(Buffer.alloc(0))
   })
 
   it('fails when no ack comes in time', async () => {

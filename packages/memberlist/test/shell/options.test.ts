@@ -168,8 +168,8 @@ describe('validating options in Memberlist.create', () => {
   })
 
   it('makes secretKey the primary key of the given keyring', async () => {
-    const other = new Uint8Array(16).fill(1)
-    const secretKey = new Uint8Array(32).fill(2)
+    const other = Buffer.alloc(16, 1)
+    const secretKey = Buffer.alloc(32, 2)
     await using list = await Memberlist.create({
       name: 'a',
       bind: { host: '127.0.0.1', port: 0 },

@@ -82,7 +82,11 @@ export class RandomLink {
       engine: { version: 1 },
       snapshots: { byName },
     })
-    this.links = new MemberLinks({ local: { name: 'us' }, internal: { unfinished, messages } })
+    this.links = new MemberLinks({
+      local: { name: 'us' },
+      member: () => undefined,
+      internal: { unfinished, messages },
+    })
     const { shared, handlers } = this.links
     shared.users = [handlers]
     shared.node = {

@@ -222,11 +222,10 @@ describe("a member's links", () => {
     expect(await codeOf(second.request('a', 'greet'))).toBe('ERR_CLOSED')
   })
 
-  it('warn if a later opening asks for another port', async () => {
-    const { list } = await member('a')
-    using warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
-    await MemberLinks.open(list, { port: 1 })
-    expect(warn.mock.calls.join()).toMatch(/The port 1 is ignored/)
+  it('refuse a later opening that asks for another port', async () => {
+    const { list, links } = await member('a')
+    await expect(MemberLinks.open(list, { port: 1 })).rejects.toThrow('already open on port')
+    await expect(MemberLinks.open(list, { port: links.port })).resolves.toBeDefined()
   })
 
   it('are withdrawn with their last user, and can be opened again', async () => {
@@ -281,20 +280,3 @@ it.each(['list', 'links'])(
     expect(await codeOf(a.links.request('a', 'greet'))).toBe('ERR_CLOSED')
   },
 )
-
-it('links open and close on a fake member that has only what release 0.10 used', async () => {
-  const { list } = await member('a')
-  const messages = { attach() {}, take: () => false, warn() {} }
-  const internal = Object.freeze({ mistakes: console, messages })
-  const links = await MemberLinks.open(Object.assign(Object.create(list), { internal }))
-  links.answer('echo', (content) => content)
-  expect(await codeOf(links.request('a', 'echo', 'x'))).toBe('x')
-  await list.shutdown()
-  await expect(links.close()).resolves.toBeUndefined()
-})
-
-it('an ask to an unknown name does not throw on a fake that lacks `member`', async () => {
-  const { list } = await member('a')
-  const links = await MemberLinks.open(Object.assign(Object.create(list), { member: undefined }))
-  expect(await links.ask('nobody', 'greet', { form: 1, data: Buffer.alloc(0) })).toBeUndefined()
-})

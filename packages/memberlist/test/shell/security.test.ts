@@ -4,7 +4,7 @@ import { bytes, text } from './bytes.ts'
 import { failure } from './errors.ts'
 import { addressOf, settle, VirtualCluster, view } from './virtual-cluster.ts'
 
-const key = (fill: number, length = 32): Uint8Array => new Uint8Array(length).fill(fill)
+const key = (fill: number, length = 32): Buffer => Buffer.alloc(length, fill)
 
 function warningsOf(list: Memberlist): MemberlistWarning[] {
   const warnings: MemberlistWarning[] = []

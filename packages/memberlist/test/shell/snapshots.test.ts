@@ -51,7 +51,7 @@ describe('a Member snapshot', () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     const member = a.member('b') as Member
-    const copy = structuredClone(member)
+    const copy = { ...structuredClone(member), meta: Buffer.from(member.meta) }
     await cluster.finish(b.updateMeta(bytes('new')))
     await b.shutdown()
     await cluster.until(() => view(a).b === 'suspect')

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { globalClock } from '../../src/clock.ts'
 import { linkedMember, patient } from './linked-members.ts'
 
-const content = { form: 1, data: new Uint8Array(0) }
+const content = { form: 1, data: Buffer.alloc(0) }
 
 /** A member without peers, on fake timers, whose call of `ask` waits for its answer. */
 async function asking(name = 'slow') {

@@ -124,3 +124,16 @@ describe('MemoryNetwork', () => {
     expect(await run()).toEqual(await run())
   })
 })
+
+const [left, right] = [1, 2].map((port) => ({ host: '10.0.0.1', port }))
+
+it.each([
+  ['endpoints without arrays', [left, right]],
+  ['names', [['one'], ['two']]],
+  ['objects without an address', [[{}], [null]]],
+  ['port 0', [[left], [{ ...right, port: 0 }]]],
+  ['one array of groups', [[[left], [right]]]],
+  ['a single group, which would split nothing', [[left]]],
+])('partition refuses %s', (_what, groups) => {
+  expect(() => new MemoryNetwork().partition(...groups)).toThrow('two or more arrays')
+})

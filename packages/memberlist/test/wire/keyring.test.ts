@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { MemberlistError } from '../../src/errors.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
 
-const key = (fill: number, length = 16): Uint8Array => new Uint8Array(length).fill(fill)
+const key = (fill: number, length = 16): Buffer => Buffer.alloc(length, fill)
 const fills = (keyring: Keyring): number[] => keyring.keys.map((each) => each[0])
 
 function codeOf(action: () => void): string | undefined {
@@ -109,7 +109,7 @@ describe('a key as text', () => {
     keyring.use(two)
     keyring.remove(one)
     expect(keyring.has(two)).toBe(true)
-    expect(keyring.keys).toEqual([new Uint8Array(length).fill(252)])
+    expect(keyring.keys).toEqual([key(252, length)])
   })
 
   it.each(['sixteen letters!', undefined])('is refused if it is %j', (given) => {

@@ -209,7 +209,6 @@ export class SerfEngine {
   }
 
   private deliver(event: EventMessage): void {
-    // The application gets a copy of the payload, because the original is sent in later push/pulls.
-    this.effects.userEvent({ ...event, payload: event.payload.slice() })
+    this.effects.userEvent(event)
   }
 }

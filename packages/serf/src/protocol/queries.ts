@@ -1,4 +1,5 @@
 import { MemberlistError, textFromBytes } from '@hearsay/memberlist'
+import { asBuffer } from '@hearsay/memberlist/internal'
 import { serfLimits } from '../limits.ts'
 import {
   encodeMessage,
@@ -18,7 +19,7 @@ export interface QueryReply {
   /** An `ack` only confirms that the query has arrived, and has an empty payload. */
   readonly type: 'ack' | 'response'
   readonly from: string
-  readonly payload: Uint8Array
+  readonly payload: Buffer
 }
 
 interface OpenQuery {
@@ -123,7 +124,7 @@ export class Queries {
       return
     }
     query.seen.add(key)
-    query.replied({ type, from, payload })
+    query.replied({ type, from, payload: asBuffer(payload) })
   }
 
   /**

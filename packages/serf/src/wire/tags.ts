@@ -1,4 +1,5 @@
 import { textFromBytes } from '@hearsay/memberlist'
+import { ownBuffer } from '@hearsay/memberlist/internal'
 import { asText, encode, fieldsOf, orUndefined } from './msgpack.ts'
 
 const TAGS = 0xff
@@ -6,8 +7,8 @@ const TAGS = 0xff
 export type Tags = Readonly<Record<string, string>>
 
 /** Encodes tags as the metadata of a member. */
-export function encodeTags(tags: Tags): Uint8Array {
-  return encode(TAGS, tags)
+export function encodeTags(tags: Tags): Buffer {
+  return ownBuffer(encode(TAGS, tags))
 }
 
 /**

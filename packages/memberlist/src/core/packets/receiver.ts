@@ -16,7 +16,7 @@ import {
 import { PacketOpener } from '../../wire/packet-opener.ts'
 import { decodePing, PingView } from '../../wire/ping.ts'
 import { Reader } from '../../wire/reader.ts'
-import { copyBytes } from '../../wire/span.ts'
+import { ownBuffer } from '../../wire/span.ts'
 import type { Core } from '../core.ts'
 import type { PingResponder } from '../probe/ping-responder.ts'
 import type { AliveMessages } from '../verdicts/alive.ts'
@@ -67,7 +67,7 @@ export class Receiver {
     while (cursor.next()) {
       if (cursor.failure !== undefined) core.reject(cursor.failure, source)
       else if (cursor.type === USER) {
-        userMessage(core, copyBytes(cursor.bytes, cursor.start, cursor.end), source)
+        userMessage(core, ownBuffer(cursor.bytes.subarray(cursor.start, cursor.end)), source)
       } else {
         reader.reset(cursor.bytes, cursor.start, cursor.end)
         const isRead = this.dispatch(cursor.type, encrypted, cursor.end - cursor.start + 1)

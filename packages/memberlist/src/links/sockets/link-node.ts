@@ -97,7 +97,7 @@ interface Address {
   errorCode?: string | undefined
 }
 
-function systemEnvironment(): LinkEnvironment {
+export function systemEnvironment(): LinkEnvironment {
   return {
     clock: systemClock,
     // Instance ids must differ even where an application has seeded Math.random.

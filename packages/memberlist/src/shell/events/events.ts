@@ -37,12 +37,11 @@ export type MemberlistEvent =
   /** An application message has arrived, either broadcast or sent directly. */
   | {
       readonly type: 'message'
-      readonly bytes: Uint8Array
+      readonly bytes: Buffer
       readonly via: 'packet' | 'stream'
       /**
-       * The sender, if known. Go and releases before 0.8 do not send their name on a stream, so
-       * their messages have a sender only if exactly one member is at the stream's source IP
-       * address.
+       * The sender, if known. A Go member does not send its name on a stream, so its messages
+       * have a sender only if exactly one member is at the stream's source IP address.
        */
       readonly from: Member | undefined
       readonly host: string
@@ -87,7 +86,6 @@ export type WarningCode =
   | 'links-blocked'
   /**
    * This member needs more links than allowed, so each new link closes the least recently used one.
-   * The code is also used if a peer with an earlier release cannot accept all our subscriptions.
    */
   | 'links-crowded'
   /**

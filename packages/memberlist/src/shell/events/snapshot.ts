@@ -13,7 +13,7 @@ import {
 } from '../../core/index.ts'
 import { localHosts } from '../../transport/advertise.ts'
 import type { Endpoint } from '../../transport/transport.ts'
-import { copyBytes } from '../../wire/span.ts'
+import { asBuffer, ownBuffer } from '../../wire/span.ts'
 import { splitMeta } from '../../wire/speaks.ts'
 import { bytesFromText, textFromBytes } from '../../wire/text.ts'
 import type { Member, MemberState, SuspicionSnapshot, VersionRange } from '../member.ts'
@@ -105,7 +105,7 @@ export class Snapshots {
       port: record.port,
       state: stateName(state),
       incarnation,
-      meta: copyBytes(meta),
+      meta: ownBuffer(meta),
       speaks,
       ...ranges(record.versions),
       local: isSelf,
@@ -150,7 +150,7 @@ export class Snapshots {
         const { type, via, bytes, host, port, sender } = event
         const from =
           via === 'packet' ? this.senderOfPacket(event) : this.senderOfStream(host, sender)
-        return { type, via, bytes, host, port, from: from && this.of(from) }
+        return { type, via, bytes: asBuffer(bytes), host, port, from: from && this.of(from) }
       }
       case 'health':
       case 'pause':

@@ -7,6 +7,7 @@ import type { LinkNode, LinkWarning } from '../../links/sockets/link-node.ts'
 import { onAbort } from '../../on-abort.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
+import { ownBuffer } from '../../wire/span.ts'
 import type { Member } from '../member.ts'
 import type { MemberlistNode } from '../node.ts'
 
@@ -74,7 +75,7 @@ export class Messages {
     if (request.handler !== MESSAGE || this.node.isClosed) return false
     const from = this.sender(request.from)
     const { host, port } = from ?? { host: '', port: 0 }
-    const bytes = new Uint8Array(request.data)
+    const bytes = ownBuffer(request.data)
     const event = { type: 'message', bytes, via: 'stream', from, host, port } as const
     const { events, unfinished } = this.node
     if (unfinished.callbacks.isFree) {

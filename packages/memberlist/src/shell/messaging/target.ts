@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { types } from 'node:util'
 import { badSetting } from '../../config.ts'
 import { MemberlistError } from '../../errors.ts'
 import { endpointText } from '../../transport/address.ts'
@@ -36,7 +37,7 @@ export function checkedAddress(to: Endpoint, requireNodeNames: boolean): Endpoin
  * @throws MemberlistError ERR_CONFIG
  */
 export function bytesOf(name: string, given: Uint8Array | string): Uint8Array {
-  if (given instanceof Uint8Array) return given
+  if (types.isUint8Array(given)) return given
   if (typeof given === 'string') return Buffer.from(given)
   throw badSetting(name, given, 'a string or a Uint8Array')
 }

@@ -1,4 +1,4 @@
-import { Buffer } from 'node:buffer'
+import type { Buffer } from 'node:buffer'
 import { notAMember } from '../../arguments/member.ts'
 import { calls } from '../../calls.generated.ts'
 import { badSetting } from '../../config.ts'
@@ -9,19 +9,13 @@ import { toBytes } from '../../links/content.ts'
 import type { RequestResult } from '../../links/requests/types.ts'
 import { onAbort } from '../../on-abort.ts'
 import { abortedError } from '../../transport/errors.ts'
-import { printWarning } from '../../user-errors.ts'
+import { asBuffer } from '../../wire/span.ts'
 import type { AbortOptions } from '../call-options.ts'
 import type { Member } from '../member.ts'
 import type { Memberlist } from '../memberlist.ts'
 import { bytesOf, unknownMember } from '../messaging/target.ts'
 import { checkTimeout } from '../timeout.ts'
-import {
-  answerWith,
-  checkSendable,
-  type LinkAnswer,
-  type LinkContent,
-  logFailure,
-} from './answers.ts'
+import { answerWith, type LinkAnswer, type LinkContent, logFailure } from './answers.ts'
 import { isReserved, type LinkHandler, payloadOf, RAW, type Serve, serveWith } from './handlers.ts'
 import { requestError } from './request-errors.ts'
 import { SharedLinks } from './shared-links.ts'
@@ -33,7 +27,7 @@ const ASK_HEADROOM = 1.5
 export interface MemberLinksOptions {
   /**
    * The TCP port. Default: the first free port from the gossip port + 1000 upwards, or any free
-   * port if 100 in a row are in use. If the member's links are open already, they keep their port.
+   * port if 100 in a row are in use. If the member's links are open already, another port is refused.
    */
   readonly port?: number | undefined
 }
@@ -68,9 +62,8 @@ export class MemberLinks implements AsyncDisposable {
 
   private constructor(list: Memberlist) {
     this.list = list
-    this.shared = list.internal.links ?? new SharedLinks(list)
-    // An assignment would throw for a frozen fake of a member.
-    Reflect.set(list.internal, 'links', this.shared)
+    list.internal.links ??= new SharedLinks(list)
+    this.shared = list.internal.links
   }
 
   /**
@@ -86,11 +79,6 @@ export class MemberLinks implements AsyncDisposable {
     calls.check('MemberLinks.open', arguments)
     const links = new MemberLinks(list)
     links.boundPort = await links.shared.acquire(links.handlers, port)
-    if (![0, links.port].includes(port ?? 0)) {
-      printWarning(
-        `MemberLinks.open: The port ${port} is ignored, because this member's links are already open on port ${links.port}. Pass the port to the first call, before you attach a store.`,
-      )
-    }
     return links
   }
 
@@ -177,10 +165,7 @@ export class MemberLinks implements AsyncDisposable {
     // A `finally` would delay this reply, so that a later one without a signal could pass it.
     if (unwatch) void settled.then(unwatch, unwatch)
     const result = await this.shared.unfinished.requests.track(settled)
-    if (result.outcome === 'value') {
-      const reply = toBytes(result).data
-      return Buffer.from(reply.buffer, reply.byteOffset, reply.length)
-    }
+    if (result.outcome === 'value') return asBuffer(toBytes(result).data)
     const error = requestError(member, name, result)
     throw error.code === 'ERR_MEMBER_GONE' && !this.isOpen ? closedError() : error
   }
@@ -204,22 +189,23 @@ export class MemberLinks implements AsyncDisposable {
   ask(
     member: string,
     name: string,
-    { form, data }: LinkContent,
+    { form, data: given }: LinkContent<Uint8Array | string>,
     timeoutMs = LONGEST_TIMEOUT_MS,
-  ): Promise<LinkContent | undefined> {
+  ): Promise<LinkContent<Buffer> | undefined> {
     if (!this.isOpen) return Promise.resolve(undefined)
-    checkSendable(data)
+    const data = bytesOf('data', given)
     // The event that tells the links of a new member may still be waiting behind messages, or behind
     // the listener for `join` that calls us. Otherwise, we save the cost of a snapshot.
     const isUpToDate = this.shared.unfinished.callbacks.isFree && this.shared.mayDeliver(member)
-    const listed = isUpToDate ? undefined : this.list.member?.(member)
+    const listed = isUpToDate ? undefined : this.list.member(member)
     if (listed?.state === 'alive') this.shared.update(listed)
     // A store's replication does not wait for the application's callbacks, and does not delay a leave.
     const isInternal = isReserved(name)
     const { activity } = this.shared.unfinished
     return new Promise((resolve) => {
       const settle = (result: RequestResult): void => {
-        resolve(result.outcome === 'value' ? toBytes(result) : undefined)
+        const reply = result.outcome === 'value' ? toBytes(result) : undefined
+        resolve(reply && { form: reply.form, data: asBuffer(reply.data) })
         if (!isInternal) activity.finish()
       }
       const cancel = this.shared.request(member, {
@@ -259,8 +245,7 @@ export class MemberLinks implements AsyncDisposable {
   private recipient(to: Member | string | undefined, handler: string): string {
     const name = typeof to === 'string' ? to : to?.name
     if (typeof name !== 'string') throw badSetting('to', to, 'a member or its name')
-    // An application's fake of a member may lack the first call.
-    const member = this.list.internal.messages.recipient?.(name) ?? this.list.member(name)
+    const member = this.list.internal.messages.recipient(name) ?? this.list.member(name)
     if (member === undefined) throw unknownMember(name)
     if (member.local) return name
     if (member.state === 'failed' || member.state === 'left') {

@@ -1,16 +1,20 @@
-import { systemClock, within } from '../../clock.ts'
+import { globalClock, systemClock, within } from '../../clock.ts'
+import { MemberlistError } from '../../errors.ts'
 import { NO_BYTES } from '../../links/content.ts'
 import type { IncomingRequest, OutgoingRequest } from '../../links/requests/types.ts'
+import type { LinkEnvironment } from '../../links/sockets/environment.ts'
 import { OWN_HANDSHAKES } from '../../links/sockets/handshakes.ts'
-import { LinkNode, linkPorts } from '../../links/sockets/link-node.ts'
+import { LinkNode, linkPorts, systemEnvironment } from '../../links/sockets/link-node.ts'
+import { MemorySockets } from '../../links/sockets/memory-sockets.ts'
 import type { LinkSecurity } from '../../links/sockets/secrets.ts'
 import type { Optional } from '../../optional.ts'
-import type { Endpoint } from '../../transport/transport.ts'
+import { MemoryTransport } from '../../transport/memory.ts'
+import type { Endpoint, Transport } from '../../transport/transport.ts'
 import type { Speaks } from '../../wire/speaks.ts'
 import type { MemberlistEvent } from '../events/events.ts'
 import type { Member } from '../member.ts'
 import type { Messages } from '../messaging/messages.ts'
-import { UnfinishedWork } from '../messaging/unfinished.ts'
+import type { UnfinishedWork } from '../messaging/unfinished.ts'
 import { isReserved, type Serve } from './handlers.ts'
 import { OwnRequests } from './own-requests.ts'
 import { ReplyOrder } from './reply-order.ts'
@@ -26,10 +30,10 @@ interface Owner {
   readonly linkSecurity: LinkSecurity
   readonly internal: {
     readonly messages: Messages
-    readonly unfinished?: UnfinishedWork
+    readonly transport: Transport
+    readonly unfinished: UnfinishedWork
   }
-  /** An application's fake of a member may lack this call. */
-  member?(name: string): Member | undefined
+  member(name: string): Member | undefined
   announce(speaks: Optional<Speaks>): void
   on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
   off(name: 'event', listener: (event: MemberlistEvent) => void): unknown
@@ -58,15 +62,21 @@ export class SharedLinks {
   constructor(list: Owner) {
     this.list = list
     this.name = list.local.name
-    this.unfinished = list.internal.unfinished ?? new UnfinishedWork(systemClock)
+    this.unfinished = list.internal.unfinished
     this.replies = new ReplyOrder(this.unfinished.callbacks, systemClock)
     this.own = new OwnRequests(this.name, this.serve)
   }
 
-  /** Adds a user, and resolves with the port. `port` applies only if the links are not open yet. */
+  /** Adds a user, and resolves with the port. @throws MemberlistError as `MemberLinks.open` */
   acquire(user: User, port: number | undefined): Promise<number> {
     return this.inTurn(async () => {
       const node = this.node ?? (await this.listen(port))
+      if (port && port !== node.port) {
+        throw new MemberlistError(
+          'ERR_CONFIG',
+          `This member's links are already open on port ${node.port}, so they cannot use port ${port}. Pass the port to the first MemberLinks.open, before you attach a store.`,
+        )
+      }
       try {
         this.list.announce({ links: { port: node.port, ...OWN_HANDSHAKES, isStuck: false } })
       } catch (error) {
@@ -146,19 +156,22 @@ export class SharedLinks {
 
   private async listen(port: number | undefined): Promise<LinkNode> {
     const { local, bound, linkSecurity, internal } = this.list
-    const node: LinkNode = await LinkNode.open({
-      name: local.name,
-      host: local.host,
-      hosts: [bound.host],
-      ports: linkPorts(port, bound.port),
-      security: linkSecurity,
-      requested: (request) => this.requested(request, node),
-      warn: (...given) => internal.messages.warn(...given),
-      mayIdle: () => true,
-      // These links subscribe to no topics.
-      deliver: () => undefined,
-      gap: () => undefined,
-    })
+    const node: LinkNode = await LinkNode.open(
+      {
+        name: local.name,
+        host: local.host,
+        hosts: [bound.host],
+        ports: linkPorts(port, bound.port),
+        security: linkSecurity,
+        requested: (request) => this.requested(request, node),
+        warn: (...given) => internal.messages.warn(...given),
+        mayIdle: () => true,
+        // These links subscribe to no topics.
+        deliver: () => undefined,
+        gap: () => undefined,
+      },
+      environmentOf(internal.transport),
+    )
     return node
   }
 
@@ -195,9 +208,19 @@ export class SharedLinks {
   private readonly onEvent = (event: MemberlistEvent): void => {
     if (event.type === 'join' || event.type === 'update') {
       // The event's snapshot may lack links that the member has opened since, and that a request uses.
-      this.update(this.list.member?.(event.member.name) ?? event.member)
+      this.update(this.list.member(event.member.name) ?? event.member)
     } else if (event.type === 'fail' || event.type === 'leave') {
       this.node?.absent(event.member.name, event.type === 'fail')
     }
+  }
+}
+
+/** On a `MemoryNetwork`, links use that network, and follow fake timers as their member does. */
+function environmentOf(transport: Transport): LinkEnvironment {
+  if (!(transport instanceof MemoryTransport)) return systemEnvironment()
+  return {
+    ...systemEnvironment(),
+    clock: globalClock,
+    sockets: (secrets) => new MemorySockets(transport.network, transport.local, secrets),
   }
 }

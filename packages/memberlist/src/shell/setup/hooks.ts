@@ -1,27 +1,13 @@
-import { kindOf } from '../../arguments/shape.ts'
 import { ALIVE, type CoreOptions } from '../../core/index.ts'
 import { MemberlistError } from '../../errors.ts'
 import { messageBudget } from '../../wire/packet-security.ts'
+import { bytesOf } from '../messaging/target.ts'
 import { partnerHook } from './partners.ts'
 import type { Parts } from './parts.ts'
 
 const ACK_BYTES = 32
 
 type Hooks = CoreOptions['hooks']
-
-/**
- * Converts a hook's result to bytes for a peer. It accepts an array of byte values, but throws for
- * other types such as a string, which would be sent as zeros.
- */
-export function returnedBytes(given: unknown): Uint8Array | undefined {
-  if (given === undefined || given === null) return undefined
-  const kind = kindOf(given)
-  if (kind === 'Uint8Array') return given as Uint8Array
-  const isByte = (each: number): boolean => Number.isInteger(each) && each >= -128 && each < 256
-  const list = given as number[]
-  if (/array$/i.test(kind) && list.every(isByte)) return Uint8Array.from(list)
-  throw new TypeError(`it returned ${kind}, so nothing was sent. Return bytes, as from Buffer.from`)
-}
 
 /** Wraps the application's delegate in the synchronous hooks that the engine calls. */
 export function engineHooks(parts: Parts): Hooks {
@@ -35,10 +21,7 @@ export function engineHooks(parts: Parts): Hooks {
     if (judging >= settings.handoffQueueDepth) return 'overload'
     const member = parts.snapshots.ofRecord(record, incarnation, ALIVE)
     const answer = warnings.guarded('alive', () => delegate.alive?.(member), false)
-    if (typeof answer === 'boolean' || answer === undefined || answer === null) {
-      warnings.checkDecision('alive', answer, 'the member is accepted')
-      return answer === false ? 'refuse' : 'accept'
-    }
+    if (typeof answer === 'boolean') return answer ? 'accept' : 'refuse'
     judging++
     void warnings
       .guardedAsync('alive', () => answer, false)
@@ -60,8 +43,9 @@ export function engineHooks(parts: Parts): Hooks {
       warnings.guarded(
         'ackPayload',
         () => {
-          const payload = returnedBytes(delegate.ackPayload?.())
-          if (payload === undefined) return undefined
+          const given = delegate.ackPayload?.()
+          if (given == null) return undefined
+          const payload = bytesOf('Its result', given)
           const limit = messageBudget(security, settings.udpBufferSize) - ACK_BYTES
           if (payload.length <= limit) return payload
           throw new MemberlistError(

@@ -12,21 +12,22 @@ export type PartnerChoice = Choice<Member>
  * The application's hooks. Most correspond to one of Go's delegates, and each is optional. Where a
  * Go delegate may block, the hook may return a promise. If a hook that can refuse something throws
  * or rejects, that counts as a refusal. A hook's error is reported as a `callback-failed` warning,
- * and does not stop the member. The exception is `nodeMeta`, whose error makes `create` fail.
+ * and does not stop the member. The exception is `nodeMeta`, whose error makes `create` fail. A
+ * hook that returns bytes may return a string instead, which is encoded as UTF-8.
  */
 export interface Delegate {
   /**
-   * Returns the application state to send with a push/pull, at most 20 MiB. Go:
-   * `Delegate.LocalState`.
+   * Returns the application state to send with a push/pull, at most 20 MiB. If it fails, the
+   * peer gets no state, and `stats().streams.localStateFailures` grows. Go: `Delegate.LocalState`.
    */
-  localState?(join: boolean): Uint8Array | Promise<Uint8Array>
+  localState?(join: boolean): Uint8Array | string | Promise<Uint8Array | string>
   /**
    * Receives the application state that a peer sent with a push/pull. It is not called if that
    * state is empty. Go: `Delegate.MergeRemoteState`.
    */
-  mergeRemoteState?(state: Uint8Array, join: boolean): void | Promise<void>
+  mergeRemoteState?(state: Buffer, join: boolean): void | Promise<void>
   /**
-   * Return true to accept the push/pull, or false to refuse all of it. Returning nothing refuses it
+   * Return true to accept the push/pull, or false to refuse all of it. Any other result refuses it
    * too, with a warning. When joining, `members` lists every member that the peer knows. Otherwise
    * it lists only the members that the peer has sent, and may be empty. Go:
    * `MergeDelegate.NotifyMerge`.
@@ -35,28 +36,25 @@ export interface Delegate {
   /** Whether `merge` is called only when joining (as in Go, the default), or always. */
   mergeWhen?: 'join' | 'always' | undefined
   /**
-   * Return true to accept this alive message, or false to ignore it. Go:
-   * `AliveDelegate.NotifyAlive`.
-   *
-   * Any other result causes a warning. The message is then ignored, with one exception: it is
-   * accepted if a synchronous hook returns nothing or null.
+   * Return true to accept this alive message, or false to ignore it. Any other result
+   * ignores it too, with a warning. Go: `AliveDelegate.NotifyAlive`.
    */
   alive?(member: Member): boolean | Promise<boolean>
   /**
    * Returns bytes to add to this member's acks. The hook must be synchronous. Go:
    * `PingDelegate.AckPayload`.
    */
-  ackPayload?(): Uint8Array | undefined
+  ackPayload?(): Uint8Array | string | undefined
   /**
    * Called when a member answers a probe directly, with the round-trip time and the payload of its
    * ack. Go: `PingDelegate.NotifyPingComplete`.
    */
-  pingComplete?(member: Member, roundTripMs: number, payload: Uint8Array): void
+  pingComplete?(member: Member, roundTripMs: number, payload: Buffer): void
   /**
    * Returns the member's initial metadata. It is not used if the option `meta` is given. Go:
    * `Delegate.NodeMeta`.
    */
-  nodeMeta?(limit: number): Uint8Array | Promise<Uint8Array>
+  nodeMeta?(limit: number): Uint8Array | string | Promise<Uint8Array | string>
   /**
    * Return true for a member that must never be pinged over TCP. Go:
    * `Config.DisableTcpPingsForNode`.

@@ -13,7 +13,7 @@ import type { Parts } from './parts.ts'
  * A `choosePartners` delegate that keeps most gossip and push/pulls inside each availability zone.
  *
  * ```ts
- * const choosePartners = preferOwnZone(({ meta }) => Buffer.from(meta).toString())
+ * const choosePartners = preferOwnZone(({ meta }) => meta.toString())
  * await Memberlist.create({ secretKey, meta: 'eu-west-1a', delegate: { choosePartners } })
  * ```
  *

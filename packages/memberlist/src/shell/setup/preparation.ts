@@ -124,7 +124,6 @@ export function checkMeta(
   speaks?: Speaks,
   room: number = limits.metaBytes,
 ): void {
-  if (!(meta instanceof Uint8Array)) throw badSetting('meta', meta, 'a Uint8Array')
   const limit = room - (speaks === undefined ? 0 : SPEAKS_BYTES)
   if (meta.length <= limit) return
   throw new MemberlistError(
@@ -337,7 +336,7 @@ async function bindTransport({ bind, settings }: Checked): Promise<Transport> {
 export async function startingMeta({ meta, delegate }: CreateOptions): Promise<Uint8Array> {
   if (meta !== undefined) return copyBytes(bytesOf('meta', meta))
   if (delegate?.nodeMeta === undefined) return EMPTY
-  let given: Uint8Array
+  let given: Uint8Array | string
   try {
     given = await delegate.nodeMeta(limits.metaBytes)
   } catch (cause) {
@@ -345,6 +344,7 @@ export async function startingMeta({ meta, delegate }: CreateOptions): Promise<U
       cause,
     })
   }
-  checkMeta(given)
-  return copyBytes(given)
+  const bytes = bytesOf('meta', given)
+  checkMeta(bytes)
+  return copyBytes(bytes)
 }

@@ -8,7 +8,7 @@ import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint, StreamConnection } from '../../transport/transport.ts'
 import { writeErr } from '../../wire/err.ts'
 import { ACK, PING, PUSH_PULL, USER } from '../../wire/message-type.ts'
-import { copyBytes, EMPTY } from '../../wire/span.ts'
+import { EMPTY, ownBuffer } from '../../wire/span.ts'
 import type { StreamMessage } from '../../wire/stream.ts'
 import { refusals, StreamRejection } from '../../wire/stream-refusal.ts'
 import { bytesFromText } from '../../wire/text.ts'
@@ -332,7 +332,7 @@ export class Exchanges {
       if (end === start) return
       const { engine, clock, unfinished } = this.parts
       const { isFree } = unfinished.callbacks
-      const payload = copyBytes(bytes, start, end)
+      const payload = ownBuffer(bytes.subarray(start, end))
       engine.userMessage(clock.now(), payload, remote.host, remote.port, message.sender)
       if (isFree) return
       // Closing the stream confirms the message, which must not happen before the listeners run.

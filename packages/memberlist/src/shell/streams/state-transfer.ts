@@ -4,8 +4,8 @@ import { MemberlistError, tooLargeForStream } from '../../errors.ts'
 import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import type { Endpoint } from '../../transport/transport.ts'
-import { EMPTY } from '../../wire/span.ts'
-import { returnedBytes } from '../setup/hooks.ts'
+import { EMPTY, ownBuffer } from '../../wire/span.ts'
+import { bytesOf } from '../messaging/target.ts'
 import type { Parts } from '../setup/parts.ts'
 import type { StreamCounters } from '../statistics.ts'
 import { yieldToLoop } from './framing.ts'
@@ -26,14 +26,16 @@ export class StateTransfer {
   }
 
   /** Returns the delegate's `localState`, or no bytes if that hook is missing or fails. */
-  local(join: boolean): Promise<Uint8Array> {
+  async local(join: boolean): Promise<Uint8Array> {
     const { delegate, warnings } = this.parts
     const ask = async (): Promise<Uint8Array> => {
-      const state = returnedBytes(await detached(() => delegate.localState?.(join))) ?? EMPTY
+      const state = bytesOf('Its result', (await delegate.localState?.(join)) ?? EMPTY)
       if (state.length <= limits.userStateBytes) return state
       throw tooLargeForStream(state.length)
     }
-    return warnings.guardedAsync('localState', ask, EMPTY)
+    const state = await warnings.guardedAsync('localState', ask, undefined)
+    if (state === undefined) this.counters.localStateFailures++
+    return state ?? EMPTY
   }
 
   async encode(encoder: StateEncoder): Promise<Uint8Array> {
@@ -64,7 +66,8 @@ export class StateTransfer {
     }
     if (this.parts.isClosed) return
     if (merge.userState.length === 0) return
-    const mergeUserState = () => delegate.mergeRemoteState?.(merge.userState.copy(), join)
+    const mergeUserState = () =>
+      delegate.mergeRemoteState?.(ownBuffer(merge.userState.view()), join)
     await warnings.guardedAsync('mergeRemoteState', mergeUserState, undefined)
   }
 
@@ -88,8 +91,8 @@ export class StateTransfer {
     let cause: unknown
     try {
       const answer = await detached(() => delegate.merge?.(peers, join))
-      warnings.checkDecision('merge', answer, `the peer is ${answer ? 'accepted' : 'refused'}`)
-      if (answer) return
+      warnings.checkDecision('merge', answer, 'the peer is refused')
+      if ((answer as unknown) === true) return
     } catch (error) {
       cause = error
       warnings.callbackFailed("The delegate's merge", error)

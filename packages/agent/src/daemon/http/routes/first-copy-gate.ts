@@ -1,3 +1,4 @@
+import { getPacked } from '@hearsay/kv/internal'
 import { presence } from '../../../contract/basic-schemas.ts'
 import { allowIncompleteHeader, incompleteHeader } from '../../../contract/incomplete-header.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
@@ -97,7 +98,7 @@ function hasTtl({ method, search }: HttpExchange): boolean {
 /** The route has not validated the key yet, and `get` throws for an invalid one. */
 function hasKey({ store }: AgentServices, key: string): boolean {
   try {
-    return store.get(key) !== undefined
+    return getPacked(store, key) !== undefined
   } catch {
     return false
   }
@@ -121,7 +122,7 @@ export function checkDecidable({ readiness, store }: AgentServices, key: string)
   if (firstCopy.isSettled) return
   firstCopy.update()
   const { phase } = firstCopy
-  if (store.get(key) !== undefined) {
+  if (getPacked(store, key) !== undefined) {
     // A full store cannot finish its copy, so it checks the condition against its own version.
     if (phase === 'copying' && !store.stats().full) throw notCopied()
   } else if (phase === 'interrupted') throw notCopied(lostSourceRemedy(firstCopy.lostSources))

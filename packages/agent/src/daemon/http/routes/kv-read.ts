@@ -1,5 +1,5 @@
 import { type Change, type KeyValueStore, KvError, type WriteOptions } from '@hearsay/kv'
-import { cursorOf, getPacked } from '@hearsay/kv/internal'
+import { cursorOf, getPacked, withoutCopies } from '@hearsay/kv/internal'
 import { bytesJson } from '../../../contract/bytes-json.ts'
 import { type KvChangeJson, maxWatchedValueBytes } from '../../../contract/kv-schemas.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
@@ -68,7 +68,7 @@ export function writeConditions(
   }
   if (ifNoneMatch !== undefined) return { ifAbsent: true }
   if (ifMatch === undefined) return {}
-  const current = store.get(key)?.version
+  const current = getPacked(store, key)?.version
   if (current === undefined || !hasTag(ifMatch, current)) throw conditionFailed(key, current)
   return { ifVersion: current }
 }
@@ -95,7 +95,7 @@ export function watchStream(
     // original URL and puts its newer position into that header.
     const since = client.header('last-event-id') ?? query.since
     const from = since === undefined ? {} : { since }
-    const watched = store.watch({ ...what, ...from, signal: gone.signal })
+    const watched = withoutCopies(store.watch({ ...what, ...from, signal: gone.signal }))
     reader.openAt(cursorOf(watched))
     const send = async () => {
       try {

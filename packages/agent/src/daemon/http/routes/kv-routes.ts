@@ -1,5 +1,5 @@
 import { type EntryHead, KvError, kvLimits, type WriteOptions, type WriteResult } from '@hearsay/kv'
-import { deleteAbsent } from '@hearsay/kv/internal'
+import { deleteAbsent, getPacked } from '@hearsay/kv/internal'
 import { ignoredDelete } from '../../../contract/ignored-delete.ts'
 import {
   type KvEntryJson,
@@ -146,7 +146,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
       handle: async (input) => {
         const key = keyOf(input)
         const options = writeOptions(agent, key, input)
-        if (store.get(key) === undefined) {
+        if (getPacked(store, key) === undefined) {
           checkCopied(agent)
           if (!isConditional(input.client)) {
             const deleting = deleteAbsent(store, key, options)

@@ -1,0 +1,59 @@
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
+import { mockTimers } from '../../../../test/support/mock-timers.ts'
+import { globalNow } from '../../src/clock.ts'
+import { Memberlist, MemoryNetwork } from '../../src/index.ts'
+
+afterEach(() => {
+  mockTimers.reset()
+  vi.restoreAllMocks()
+})
+
+async function advance(durationMs: number): Promise<void> {
+  for (let passed = 0; passed < durationMs; passed += 50) {
+    mockTimers.tick(50)
+    await new Promise(setImmediate)
+  }
+}
+
+async function start(network: MemoryNetwork, host: string): Promise<Memberlist> {
+  const transport = await network.transport({ host, port: 7946 })
+  const list = await Memberlist.create({ name: host, transport })
+  onTestFinished(() => list.shutdown())
+  return list
+}
+
+it('a member detects a failure on the mock timers of node:test', async () => {
+  mockTimers.enable({ apis: ['setTimeout', 'Date'] })
+  const network = new MemoryNetwork()
+  const [one, two] = [await start(network, '10.0.0.1'), await start(network, '10.0.0.2')]
+  await two.join(['10.0.0.1'])
+  network.partition([one.bound], [two.bound])
+  const failed = vi.fn()
+  one.on('fail', failed)
+  await advance(60_000)
+  expect(failed).toHaveBeenCalledOnce()
+})
+
+it('a member says once that it cannot follow mock timers without Date', async () => {
+  const printed = vi.spyOn(console, 'warn').mockReturnValue()
+  mockTimers.enable({ apis: ['setTimeout'] })
+  await start(new MemoryNetwork(), '10.0.0.1')
+  await advance(120_000)
+  expect(printed.mock.calls.flat()).toEqual([expect.stringContaining('mock Date too')])
+})
+
+it('the clock ignores a mocked Date beside real timers', () => {
+  mockTimers.enable({ apis: ['Date'] })
+  const before = globalNow()
+  mockTimers.tick(3_600_000)
+  expect(globalNow() - before).toBeLessThan(3_600_000)
+})
+
+it('the clock does not go back when mock timers end', () => {
+  mockTimers.enable({ apis: ['setTimeout', 'Date'] })
+  globalNow()
+  mockTimers.tick(3_600_000)
+  const before = globalNow()
+  mockTimers.reset()
+  expect(globalNow()).toBeGreaterThan(before - 1)
+})
