@@ -1,6 +1,7 @@
+import { durationText } from '@hearsay/input/duration'
 import type { AgentEvent } from '../api/types.ts'
 import { eventDetail } from '../logic/event-filter.ts'
-import { formatBytes, formatMs } from '../logic/format.ts'
+import { formatBytes } from '../logic/format.ts'
 import { language } from '../state/preferences.ts'
 import { chineseWarnings } from './chinese-warnings.ts'
 import { fill } from './fill.ts'
@@ -34,7 +35,7 @@ function valuesOf(event: AgentEvent, detail: string): Readonly<Record<string, st
     tried: found + count(errors),
     total: found + count(missing),
     score: Number(event['score']),
-    time: formatMs(Number(pausedMs)),
+    time: durationText(Number(pausedMs)),
     size: formatBytes(Number(bytes)),
     max: formatBytes(Number(maxBytes)),
   }

@@ -1,7 +1,5 @@
-/**
- * Formats numbers and times for display. English and Chinese use the same digits and units, except
- * in time spans and dates.
- */
+// Formats numbers and times for display. English and Chinese differ only in dates.
+import { threeDigits } from '@hearsay/input/duration'
 
 const byteUnits = ['B', 'kB', 'MB', 'GB', 'TB']
 
@@ -14,42 +12,6 @@ export function formatBytes(bytes: number): string {
     unit++
   }
   return `${unit === 0 ? Math.round(value) : threeDigits(value)} ${byteUnits[unit]}`
-}
-
-/**
- * Formats a number with about three digits: 0.12, 1.23, 12.3, 123, 1234. An integer gets no
- * decimals.
- */
-export function threeDigits(value: number): string {
-  const size = Math.abs(value)
-  const digits = size >= 100 || Number.isInteger(value) ? 0 : size >= 10 ? 1 : 2
-  return value.toFixed(digits)
-}
-
-export function formatMs(ms: number): string {
-  if (ms < 0.01 && ms > 0) return '<0.01 ms'
-  return ms < 1_000 ? `${threeDigits(ms)} ms` : `${threeDigits(ms / 1_000)} s`
-}
-
-/** The words for days, hours, minutes and seconds. */
-export type SpanUnits = readonly [string, string, string, string]
-
-/** A time span in its two largest units: 4 s, 3 min 20 s, 5 h 2 min, 6 d 3 h. */
-export function formatSpan(ms: number, [day, hour, minute, second]: SpanUnits): string {
-  const seconds = Math.max(0, Math.floor(ms / 1_000))
-  if (seconds < 60) return `${seconds} ${second}`
-  const parts: [number, string][] = [
-    [Math.floor(seconds / 86_400), day],
-    [Math.floor(seconds / 3_600) % 24, hour],
-    [Math.floor(seconds / 60) % 60, minute],
-    [seconds % 60, second],
-  ]
-  const first = parts.findIndex(([amount]) => amount > 0)
-  return parts
-    .slice(first, first + 2)
-    .filter(([amount], index) => index === 0 || amount > 0)
-    .map(([amount, unit]) => `${amount} ${unit}`)
-    .join(' ')
 }
 
 /** Formats the remaining time in seconds with one decimal, never below 0. */

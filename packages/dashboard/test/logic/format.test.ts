@@ -5,8 +5,6 @@ import {
   formatBytes,
   formatCountdown,
   formatMoment,
-  formatMs,
-  formatSpan,
 } from '../../src/logic/format.ts'
 import { metadataLine, pairsOf } from '../../src/logic/metadata.ts'
 
@@ -20,28 +18,6 @@ describe('number formatting', () => {
     [16_777_216, '16.8 MB'],
   ])('formats %i bytes as %s', (bytes, text) => {
     expect(formatBytes(bytes).replace(/^1 /, '1.00 ')).toBe(text)
-  })
-
-  it.each([
-    [0.004, '<0.01 ms'],
-    [0.456, '0.46 ms'],
-    [12.34, '12.3 ms'],
-    [345.6, '346 ms'],
-    [1_500, '1.50 s'],
-  ])('formats %d ms as %s', (ms, text) => {
-    expect(formatMs(ms)).toBe(text)
-  })
-
-  it.each([
-    [-5, '0 s'],
-    [59_999, '59 s'],
-    [60_000, '1 min'],
-    [200_000, '3 min 20 s'],
-    [18_120_000, '5 h 2 min'],
-    [529_200_000, '6 d 3 h'],
-    [86_405_000, '1 d'],
-  ])('formats a span of %i ms as %s', (ms, text) => {
-    expect(formatSpan(ms, ['d', 'h', 'min', 's'])).toBe(text)
   })
 
   it('never shows a countdown below zero', () => {

@@ -112,7 +112,7 @@ function clocks(snapshot: Snapshot): VerdictJson[] {
   const isKnown = all.length > 2
   const members = isKnown ? off.map(({ name }) => name) : [...snapshot.clocks.keys()]
   const [{ byMs } = { byMs: 0 }] = off
-  const by = ageText(Math.abs(byMs))
+  const by = ageText(Math.round(Math.abs(byMs) / 1_000) * 1_000)
   const names = namesText(members)
   const text = !isKnown
     ? `The clocks of ${names} differ by ${by}.`

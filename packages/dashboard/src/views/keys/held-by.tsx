@@ -1,7 +1,7 @@
+import { durationText } from '@hearsay/input/duration'
 import { useSignal } from '@preact/signals'
 import type { Spread } from '../../api/types.ts'
 import { namesText, t } from '../../i18n/index.ts'
-import { formatMs } from '../../logic/format.ts'
 import { summarizeSpread } from '../../logic/spread.ts'
 import { MemberName, shortestName } from '../../parts/member-name.tsx'
 
@@ -33,13 +33,13 @@ export function HeldBy({ spread }: { readonly spread: Spread | undefined }) {
           <li
             key={name}
             class="has"
-            title={`${name}, ${formatMs(afterMs)}`}
+            title={`${name}, ${durationText(afterMs)}`}
             style={{ animationDelay: `${Math.round(afterMs * slower)}ms` }}
           >
             <span>
               <MemberName name={name} shorten={shortestName} />
             </span>
-            <small>{formatMs(afterMs)}</small>
+            <small>{durationText(afterMs)}</small>
           </li>
         ))}
         {spread.missing.map((name) => (
@@ -57,8 +57,8 @@ export function HeldBy({ spread }: { readonly spread: Spread | undefined }) {
         <>
           <p class="hint">
             {t('heldTimes', {
-              half: halfMs === undefined ? '–' : formatMs(halfMs),
-              last: formatMs(lastMs),
+              half: halfMs === undefined ? '–' : durationText(halfMs),
+              last: durationText(lastMs),
             })}
           </p>
           <button

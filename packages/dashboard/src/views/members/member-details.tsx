@@ -1,8 +1,9 @@
+import { durationText } from '@hearsay/input/duration'
 import { useSignal } from '@preact/signals'
 import type { Member } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
-import { formatAddress, formatMs } from '../../logic/format.ts'
+import { formatAddress } from '../../logic/format.ts'
 import { Age } from '../../parts/age.tsx'
 import { DetailsPane } from '../../parts/details-pane.tsx'
 import { Fact } from '../../parts/fact.tsx'
@@ -54,7 +55,7 @@ function Facts({ member }: { readonly member: Member }) {
           {t('lastHeardBy', { time: momentText(lastSeen), name: lastSeenBy ?? '?' })}
         </Fact>
       )}
-      {roundTripMs != null && <Fact name={t('columnRoundTrip')}>{formatMs(roundTripMs)}</Fact>}
+      {roundTripMs != null && <Fact name={t('columnRoundTrip')}>{durationText(roundTripMs)}</Fact>}
       <Fact name={t('columnHeard')}>
         <HeardBy name={member.name} />
       </Fact>
@@ -74,7 +75,7 @@ function Ping({ name }: { readonly name: string }) {
     try {
       const path = `v1/members/${encodeURIComponent(name)}/ping`
       const { roundTripMs } = await client.json<{ roundTripMs: number }>(path, { method: 'POST' })
-      answer.value = t('pingAnswered', { time: formatMs(roundTripMs) })
+      answer.value = t('pingAnswered', { time: durationText(roundTripMs) })
     } catch (error) {
       answer.value = undefined
       problem.value = error

@@ -1,6 +1,7 @@
+import { durationText } from '@hearsay/input/duration'
 import type { Member } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
-import { formatAddress, formatMs } from '../../logic/format.ts'
+import { formatAddress } from '../../logic/format.ts'
 import { type MemberColumn, memberColumns } from '../../logic/member-list.ts'
 import { metadataLine } from '../../logic/metadata.ts'
 import { Age } from '../../parts/age.tsx'
@@ -25,7 +26,7 @@ const cells: Readonly<Record<MemberColumn, TableColumn<Member>['cell']>> = {
   ),
   address: ({ host, port }) => formatAddress(host, port),
   roundTrip: ({ roundTripMs, local }) =>
-    local || roundTripMs == null ? <Nothing /> : formatMs(roundTripMs),
+    local || roundTripMs == null ? <Nothing /> : durationText(roundTripMs),
   // For a suspect member, show the time left until it is declared failed. That matters more than
   // how long it has been suspect.
   since: ({ since, suspicion }) =>

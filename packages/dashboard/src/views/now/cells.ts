@@ -1,6 +1,6 @@
+import { threeDigits } from '@hearsay/input/duration'
 import { t } from '../../i18n/index.ts'
 import { type BoardRow, median } from '../../logic/board.ts'
-import { threeDigits } from '../../logic/format.ts'
 import type { ObservedState } from '../../logic/past.ts'
 import { matrix, past } from '../../state/matrix.ts'
 import { end, moment } from '../../state/moment.ts'

@@ -1,5 +1,6 @@
+import { durationText, threeDigits } from '@hearsay/input/duration'
 import { t } from '../../i18n/index.ts'
-import { formatBytes, formatMs, threeDigits } from '../../logic/format.ts'
+import { formatBytes } from '../../logic/format.ts'
 import { history } from '../../state/history.ts'
 import { LineChart } from './line-chart.tsx'
 
@@ -17,7 +18,7 @@ export function Charts() {
         title={t('columnRoundTrip')}
         about={t('roundTripAll')}
         columns={['roundTripMs']}
-        format={formatMs}
+        format={durationText}
       />
       <LineChart
         title={t('chartPackets')}

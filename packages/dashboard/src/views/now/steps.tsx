@@ -1,8 +1,8 @@
+import { durationText } from '@hearsay/input/duration'
 import { useSignal } from '@preact/signals'
 import type { Verdict } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { commandAt } from '../../logic/command.ts'
-import { formatMs } from '../../logic/format.ts'
 import { Fact } from '../../parts/fact.tsx'
 import { withCode } from '../../parts/with-code.tsx'
 import { matrix } from '../../state/matrix.ts'
@@ -68,7 +68,7 @@ export function Calm() {
           {failures === 0 ? t('factNone') : t('factSome', { count: failures })}
         </Fact>
         {far !== undefined && (
-          <Fact name={t('factFarthest')}>{t('pair', { ...far, time: formatMs(far.ms) })}</Fact>
+          <Fact name={t('factFarthest')}>{t('pair', { ...far, time: durationText(far.ms) })}</Fact>
         )}
         {keys !== undefined && <Fact name={t('factKeys')}>{keys}</Fact>}
         {score !== undefined && (

@@ -3,8 +3,7 @@ import { ApiProblem } from '../../api/problem.ts'
 import type { HeldLease, JobRun, Overview } from '../../api/types.ts'
 import { namesText, t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
-import { spanText } from '../../i18n/span.ts'
-import { formatMs } from '../../logic/format.ts'
+import { lengthText } from '../../i18n/span.ts'
 import { Empty, Loading, Problem } from '../../parts/notice.tsx'
 import { PlainTable } from '../../parts/plain-table.tsx'
 import { SearchField } from '../../parts/search-field.tsx'
@@ -71,7 +70,7 @@ function heldRow({ name, holder, heldMs }: HeldLease): Row {
       </span>,
       '',
     ]
-  return [name, holder, durationText(heldMs)]
+  return [name, holder, lengthText(heldMs)]
 }
 
 function singletonRow(singleton: Overview['singletons'][number]): Row {
@@ -99,7 +98,7 @@ function objectRow({
   runningMs,
   stuck,
 }: Overview['objects'][number]): Row {
-  const span = durationText(runningMs)
+  const span = lengthText(runningMs)
   const state = stuck ? (
     <span class="outcome-failed">{t('objectStuck', { span })}</span>
   ) : runningMs > 0 ? (
@@ -136,9 +135,5 @@ function hasFailed({ runs }: Overview['jobs'][number]): boolean {
 
 function outcomeText({ outcome, durationMs }: JobRun): string {
   const text = t(`run_${outcome}`)
-  return durationMs === null ? text : `${text} · ${durationText(durationMs)}`
-}
-
-function durationText(ms: number): string {
-  return ms < 1_000 ? formatMs(ms) : spanText(ms)
+  return durationMs === null ? text : `${text} · ${lengthText(durationMs)}`
 }
