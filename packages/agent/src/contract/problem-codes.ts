@@ -81,7 +81,6 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_NO_HANDLER: [404, 'GET /v1/owners shows which members handle which requests.'],
     ERR_OVERLOAD: [503, 'Try again later.'],
     ERR_PROTOCOL: [502, 'Check that the peer has the same label and keys.'],
-    ERR_SINGLETON: [409, 'Stop the other one first.'],
     ERR_LEASE_LOST: [409, "See the agent's log."],
     ERR_COORDINATOR: [409, "See the agent's log."],
     ERR_START: [500, "See the agent's log."],

@@ -61,8 +61,6 @@ export const errorCodes = [
    * except when a stream that was already running ends with this code. Try again later.
    */
   'ERR_OVERLOAD',
-  /** No longer thrown: a second singleton with the same name replaces the first. */
-  'ERR_SINGLETON',
   /**
    * The lease of a lock, singleton or object was lost before the work ended, for example because it
    * expired or passed to another process. The code is also used when a fenced transaction is used
