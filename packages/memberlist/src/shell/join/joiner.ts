@@ -3,7 +3,8 @@ import { type CancelTimer, timeoutSignal, within } from '../../clock.ts'
 import { MemberlistError } from '../../errors.ts'
 import { limits } from '../../limits.ts'
 import { follow } from '../../signals.ts'
-import { endpointText } from '../../transport/address.ts'
+import { endpointText, isWildcardHost } from '../../transport/address.ts'
+import { localHosts } from '../../transport/advertise.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import type { MemberlistNode, RejoinRequest } from '../node.ts'
@@ -35,6 +36,8 @@ const MERGE_MS = 2_000
  */
 const MAX_SKIPPED_MS = 4_000
 
+/** A load balancer that picks one of two members at random misses the other once in 2^16 joins. */
+const BALANCER_TURNS = 16
 const FOR_GOOD = Number.POSITIVE_INFINITY
 
 interface Attempt {
@@ -121,7 +124,7 @@ export class Joiner {
           if (rule.ignores(target)) return false
           throw leaving(target)
         }
-        const exchange = node.exchanges.pushPull(target.resolved, 'join', signal)
+        const exchange = this.joinOther(target.resolved, signal)
         if (isTrusted) unchecked.push(exchange)
         void shared(this.reaching, keyOf(target.resolved), () => exchange).catch(() => undefined)
         return await exchange
@@ -215,7 +218,7 @@ export class Joiner {
         lookUp: () => addresses.map((address) => this.resolve([address], signal)),
         reach: async (target) =>
           rule.trusts(target)
-            ? await node.exchanges.pushPull(target.resolved, 'join', signal)
+            ? await this.joinOther(target.resolved, signal)
             : (await rule.allows(target, signal)) && (await merge(target.resolved)),
       }),
       mapWidening(node.clock, [...doubted, ...seeds.departed()], (member) =>
@@ -256,6 +259,22 @@ export class Joiner {
     this.closing.abort()
     this.cancelPlan?.()
     this.cancelWatch?.()
+  }
+
+  /**
+   * Joins the member at the endpoint, and resolves with false if only this member answers. Meeting
+   * ourselves at an address that is not ours proves nothing, because it may be a load balancer whose
+   * next connection goes to another member.
+   */
+  private async joinOther(to: Endpoint, signal: AbortSignal): Promise<boolean> {
+    const { exchanges, transport } = this.node
+    for (let turn = 0; turn < BALANCER_TURNS; turn++) {
+      if (await exchanges.pushPull(to, 'join', signal)) return true
+      const { host, port } = transport.local
+      const isOwnHost = isWildcardHost(host) ? localHosts()(to.host) : to.host === host
+      if (isOwnHost && to.port === port) break
+    }
+    return false
   }
 
   private chooseOwnAddress(found: readonly JoinOutcome[]): Promise<void> {
