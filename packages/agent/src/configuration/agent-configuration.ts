@@ -33,6 +33,8 @@ export interface AgentConfiguration extends Values<typeof agentFlags>, GossipCon
 export type StoreMode = 'disk' | 'memory' | 'read-only' | 'none'
 
 const loopback: GivenAddress = { host: '127.0.0.1' }
+/** The token in `deploy/kubernetes/secret.yaml.example`. */
+const EXAMPLE_TOKEN = 'replace-with-a-secret-text'
 
 /**
  * Checks flags that depend on each other, and resolves host names.
@@ -124,6 +126,12 @@ function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress,
  * topics, requests and the store). So TLS can replace the key only with `--no-links`.
  */
 function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
+  if (values.token === EXAMPLE_TOKEN) {
+    throw usageFailure(
+      `${origins.token.label} is the placeholder of the example secret, which anybody can look up.`,
+      'Set it to the output of `hearsay keygen`.',
+    )
+  }
   if (values.insecure) return
   const hasKey = values.key.length > 0 || values.keyringFile !== undefined
   const needsKey = !isLoopback(bind.host) && !hasKey

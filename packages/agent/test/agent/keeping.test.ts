@@ -40,6 +40,14 @@ describe('A keyring file', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600)
   })
 
+  test('does not inherit the permissions of a leftover temporary file', () => {
+    needs('file modes')
+    const path = join(directory, 'keys.json')
+    writeFileSync(`${path}.${process.pid}.new`, '', { mode: 0o644 })
+    writeKeyringFile(path, [first])
+    expect(statSync(path).mode & 0o777).toBe(0o600)
+  })
+
   test('yields undefined if it does not exist, and causes an error if it contains no keys', async () => {
     expect(readKeyringFile(join(directory, 'none.json'))).toBeUndefined()
     writeFileSync(join(directory, 'empty.json'), '[]')

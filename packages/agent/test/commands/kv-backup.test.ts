@@ -349,13 +349,15 @@ test('An import with --prefix writes only matching keys, and reports how many it
   expect([entries, stderr]).toEqual([['of other', 'value'], expect.stringContaining('"中/": 2.')])
 })
 
-test('Import ignores HEARSAY_PREFIX', async () => {
+test.each([
+  ['is refused if the backup has other keys', 'b/1', { exitCode: 2, keys: 0 }],
+  ['works if all keys have that prefix', 'a/2', { exitCode: 0, keys: 2 }],
+])('An import with HEARSAY_PREFIX %s', async (_, key, outcome) => {
   const agent = await agentWith()
-  writeFileSync(agent.file, exportOf({ key: 'a/1' }, { key: 'b/1' }))
+  writeFileSync(agent.file, exportOf({ key: 'a/1' }, { key }))
   const { ask } = await through(agent, { variables: { HEARSAY_PREFIX: 'a/' } })
-  const { stderr } = await ask(['kv', 'import', agent.file])
-  expect(agent.store.stats().keys).toBe(2)
-  expect(stderr).toContain('HEARSAY_PREFIX does not limit an import')
+  const { exitCode } = await ask(['kv', 'import', agent.file])
+  expect({ exitCode, keys: agent.store.stats().keys }).toEqual(outcome)
 })
 
 test('Import reads a gzipped backup from a file or a pipe, and fails if the backup is truncated or damaged', async () => {

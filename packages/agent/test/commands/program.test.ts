@@ -133,7 +133,7 @@ describe('hearsay agent --check', () => {
     const secret = new URL('../../../../deploy/kubernetes/secret.yaml.example', import.meta.url)
     const [, token] = /^ {2}http-token: (.+)$/m.exec(readFileSync(secret, 'utf8'))
     const io = fakeProcessIo({ environment: { HEARSAY_TOKEN: token } })
-    const { exitCode, failure } = await run(['agent', '--check'], io)
+    const { exitCode, failure } = await run(['agent'], io)
     expect([exitCode, failure.message]).toEqual([2, expect.stringContaining('placeholder')])
   })
 

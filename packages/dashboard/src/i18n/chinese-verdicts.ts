@@ -199,8 +199,8 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Stop one of the two processes, or restart it with a different --name.':
     '停掉其中一个，或用另一个 --name 启动。',
   'Compare the gossip key ids of this agent and the other member.': '对比两边密钥的编号。',
-  'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.':
-    '对已有密钥的 Agent，用 `hearsay keys add`、`keys use` 和 `keys remove` 换成正确的密钥。重启不会改变它保存的密钥。',
+  'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`.':
+    '对已有密钥的 Agent，用 `hearsay keys add`、`keys use` 和 `keys remove` 换成正确的密钥。',
   'Restart any other process with the right HEARSAY_KEY.': '其他进程请用正确的 HEARSAY_KEY 重启。',
   'If this agent was down during a key rotation, switch to the given key.':
     '如果当前节点在轮换密钥期间停机，请改用启动时指定的密钥。',

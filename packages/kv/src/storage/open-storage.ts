@@ -1,3 +1,4 @@
+import { chmod } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { calls } from '../calls.generated.ts'
 import { KvError } from '../errors.ts'
@@ -78,6 +79,9 @@ async function openFiles(
     makeDirectory(directory)
     const isMarked = checkFormat(directory)
     const opened = await Files.open(path, { entries })
+    // LevelDB's files are readable by all, and so may be a directory that the caller has created.
+    // This fails only for another user's directory, or on a disk without permissions.
+    await chmod(path, 0o700).catch(() => undefined)
     if (!isMarked) await markFormat(directory)
     return opened
   } catch (error) {

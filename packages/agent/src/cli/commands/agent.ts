@@ -2,14 +2,12 @@ import { agentConfiguration } from '../../configuration/agent-configuration.ts'
 import { agentFlags } from '../../configuration/agent-flags.ts'
 import { toggle } from '../../configuration/flag.ts'
 import { overridesOf } from '../../configuration/gossip.ts'
-import { placeholderProblem } from '../../configuration/placeholder.ts'
 import {
   type ReportedValue,
   reportSettings,
   reportValues,
   withKeysInEffect,
 } from '../../contract/configuration-report.ts'
-import { usageFailure } from '../../failure.ts'
 import { command } from './command.ts'
 
 const flags = {
@@ -38,9 +36,7 @@ export const agent = command({
   streams: ({ check }) => !check,
   run: async ({ output, resolved, io, values }) => {
     const configuration = await agentConfiguration(resolved)
-    const problem = placeholderProblem(configuration)
-    if (problem !== undefined && values.check) throw usageFailure(problem)
-    const notes = problem === undefined ? resolved.notes : [...resolved.notes, problem]
+    const { notes } = resolved
     const report = {
       values: reportValues(flags, resolved),
       settings: reportSettings(values.profile, configuration.settings, overridesOf(resolved)),

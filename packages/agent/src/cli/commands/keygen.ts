@@ -13,7 +13,7 @@ export const keygen = command({
   },
   examples: [
     ['hearsay keygen', 'a key for AES-256'],
-    ['hearsay agent --key "$(hearsay keygen)"', 'start an agent with a new key'],
+    ['hearsay keygen --bytes 16 -o json', 'a key for AES-128, with its id'],
   ],
   run: ({ output, values }) => {
     const key = Uint8Array.from(randomBytes(Number(values.bytes)))

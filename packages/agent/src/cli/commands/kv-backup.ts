@@ -130,18 +130,23 @@ export const kvImport = clientCommand({
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
-    // Only the `--prefix` flag limits an import, not the environment or the configuration file. A
-    // script may have set `HEARSAY_PREFIX` for its exports, and would then restore only some keys.
-    const { source, label } = resolved.origins.prefix
-    const prefix = source === 'flag' ? values.prefix : undefined
-    if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)
+    const { prefix } = values
     if (prefix === '') {
       throw usageFailure(
         '--prefix is empty, so every key in the file would be rolled back. Nothing was imported.',
         'If the prefix comes from a variable, check that the variable is set. To import all keys, leave out --prefix.',
       )
     }
-    const isWanted = (line: string): boolean => !prefix || decodeEntry(line).key.startsWith(prefix)
+    const { source, label } = resolved.origins.prefix
+    const isWanted = (line: string): boolean => {
+      if (!prefix || decodeEntry(line).key.startsWith(prefix)) return true
+      if (source === 'flag') return false
+      // The variable may be meant for a script's exports only, or for this import too.
+      throw usageFailure(
+        `${label} is set, but the backup also has keys that do not begin with it.`,
+        'To import only the keys under that prefix, give --prefix. To import all, remove the setting.',
+      )
+    }
     let others = 0
     let isFile = false
     async function* read(isChecked: boolean): AsyncGenerator<string[]> {

@@ -95,9 +95,7 @@ export const kvWatch = clientCommand({
     }
     const query = { prefix, watch: '' }
     const path = key === undefined ? `/v1/kv${queryText(query)}` : keyPath(key, query)
-    // Agents before 0.10 send no event id when the stream opens. If the connection breaks before
-    // the first event, we have no id to resume from. We then use id 0, which replays all keys, so
-    // that no change is lost.
+    // If the connection breaks before the first id arrives, id 0 replays all keys and loses none.
     const followed = { path, lastId: since ?? (replay ? '0' : undefined), idAfterwards: '0' }
     let shown = 0
     for await (const { data, id } of follow(client, followed, reconnect, interrupted)) {

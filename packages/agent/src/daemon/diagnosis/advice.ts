@@ -197,7 +197,7 @@ export const steps = {
           ),
         ]),
     step(
-      'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.',
+      'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`.',
     ),
     step('Restart any other process with the right HEARSAY_KEY.'),
   ],

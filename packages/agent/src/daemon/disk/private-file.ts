@@ -9,7 +9,9 @@ export function writePrivately(path: string, text: string): void {
   const fresh = `${path}.${process.pid}.new`
   try {
     makeDirectory(dirname(path))
-    writeFileSync(fresh, text, { mode: 0o600, flush: true })
+    // A file that exists already would keep its owner and its permissions.
+    rmSync(fresh, { force: true })
+    writeFileSync(fresh, text, { flag: 'wx', mode: 0o600, flush: true })
     renameSync(fresh, path)
   } catch (error) {
     rmSync(fresh, { force: true })
