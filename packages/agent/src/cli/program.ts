@@ -5,7 +5,7 @@ import { commonFlags } from '../configuration/common-flags.ts'
 import { readConfigurationFile, soundsLikeJoin } from '../configuration/file.ts'
 import { type Flag, flagName, type Values } from '../configuration/flag.ts'
 import { type Given, resolveFlags, unknownVariableWarnings } from '../configuration/resolve.ts'
-import { type ExitCode, exitCodes } from '../failure.ts'
+import { type ExitCode, exitCodes, usageFailure } from '../failure.ts'
 import { Output } from '../output/output.ts'
 import { type ProcessIo, sizeOf } from '../output/streams.ts'
 import { version } from '../version.ts'
@@ -157,6 +157,12 @@ function addOptions(
   }
   for (const name of [key, ...flag.aliases]) {
     made.on(`option:${flagName(name)}`, (text: string | null = null) => {
+      if (made.options.some(({ long }) => long === (text ?? '').split('=')[0])) {
+        throw usageFailure(
+          `--${flagName(name)} is followed by another flag; expected a value.`,
+          'If the value comes from a variable, check that the variable is set.',
+        )
+      }
       given[key] = [...(given[key] ?? []), text ?? 'true']
     })
   }

@@ -349,6 +349,12 @@ test('An import with --prefix writes only matching keys, and reports how many it
   expect([entries, stderr]).toEqual([['of other', 'value'], expect.stringContaining('"中/": 2.')])
 })
 
+test('An import fails if its prefix matches no key of the backup', async () => {
+  const { ask, file } = await agentWith()
+  writeFileSync(file, exportOf({ key: 'config/a' }))
+  expect((await ask(['kv', 'import', file, '--prefix', 'confg/'])).exitCode).toBe(1)
+})
+
 test.each([
   ['is refused if the backup has other keys', 'b/1', { exitCode: 2, keys: 0 }],
   ['works if all keys have that prefix', 'a/2', { exitCode: 0, keys: 2 }],

@@ -93,6 +93,15 @@ describe('A repeated flag', () => {
   })
 })
 
+test.each([
+  ['agent --check --data-dir --require-join', '--data-dir'],
+  ['agent --check --token --key=secret', '--token'],
+  ['kv put k v --if-version --if-absent', '--if-version'],
+])('In `%s`, the next flag is not taken for the missing value', async (line, flag) => {
+  const { failure } = await run(line.split(' '))
+  expect(failure?.message).toBe(`${flag} is followed by another flag; expected a value.`)
+})
+
 describe('A path', () => {
   function home() {
     const folder = temporaryDirectory()
@@ -109,6 +118,13 @@ describe('A path', () => {
       'data-dir': join(folder, 'data'),
       'keyring-file': join(folder, 'keys'),
     })
+  })
+
+  test('in the operand of `kv apply`, `kv export` and `kv import` is expanded too', async () => {
+    writeFileSync(join(home(), 'a.json'), '{"a": 1}')
+    const { ask } = await listening()
+    for (const line of ['apply ~/a.json --prefix p/', 'export ~/keys', 'import ~/keys'])
+      expect((await ask(['kv', ...line.split(' ')])).failure).toBeUndefined()
   })
 
   test("that begins with another user's ~ is refused", async () => {

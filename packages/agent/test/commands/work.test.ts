@@ -96,6 +96,16 @@ test('hearsay map lists the existing maps when the given map name is misspelt', 
   })
 })
 
+test.each([
+  [[], 1],
+  [['--limit', '2'], 1],
+  [['--limit', '1'], 0],
+])('hearsay map list %j exits with %i if only one of many keys is listed', async (flags, code) => {
+  const { ask, inspector } = await listening()
+  inspector.maps.ask = async () => ({ entries: [{ key: 'a', value: 1 }], isTruncated: true })
+  expect((await ask(['map', 'list', 'flags', ...flags])).exitCode).toBe(code)
+})
+
 test('hearsay locks prints all fields as NDJSON, and reports an incomplete result on stderr', async () => {
   const { ask, inspector } = await listening()
   Object.assign(inspector.overview, { silent: ['web-3'], truncated: ['locks'] })

@@ -1,5 +1,6 @@
 import { decodeText, readInputFile } from '@hearsay/input'
 import { single, toggle } from '../../configuration/flag.ts'
+import { pathOperand } from '../../configuration/path.ts'
 import { CommandFailure, usageFailure } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
 import { withProgress } from '../../output/progress.ts'
@@ -33,7 +34,7 @@ export const kvApply = clientCommand({
     const text =
       file === '-'
         ? await readText(io.stdin, maxFileBytes)
-        : decodeText(readInputFile(file, maxFileBytes), file)
+        : decodeText(readInputFile(pathOperand(file), maxFileBytes), file)
     const settings = settingsOf(text, file === '-' ? 'stdin' : file, prefix)
     const { added, changed, extra } = await withProgress(io, 'Comparing', () =>
       compare(client, prefix, settings),

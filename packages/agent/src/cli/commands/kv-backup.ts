@@ -185,10 +185,12 @@ export const kvImport = clientCommand({
       throw explained(error, file, outcome)
     })
     const skipped = totals.expired > 0 ? `, and skipped ${totals.expired} that had expired` : ''
+    if (others > 0 && totals.keys + totals.expired === 0) {
+      const text = `No key in the backup begins with "${prefix}". Nothing was imported.`
+      throw new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', printable(text))
+    }
     if (others > 0)
       output.narrate(`Keys skipped because they do not begin with "${prefix}": ${others}.`)
-    if (prefix && totals.keys + totals.expired === 0)
-      output.narrate(`Warning: no key in the backup begins with "${prefix}". Nothing was imported.`)
     output.answer(totals, [`Imported ${totalsText(totals)}${skipped}.`])
   },
 })

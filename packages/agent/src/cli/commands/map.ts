@@ -10,7 +10,7 @@ import {
   mapListSchema,
   otherMapsText,
 } from '../../contract/work-schemas.ts'
-import { usageFailure } from '../../failure.ts'
+import { exitCodes, usageFailure } from '../../failure.ts'
 import { fit, jsonText, printable } from '../../output/printable.ts'
 import { namePath } from '../client/api-client.ts'
 import { askPath, clusterCommand, limitFlags } from './cluster-command.ts'
@@ -20,7 +20,8 @@ const mapOperand = { form: '<map>', meaning: 'the name that the program gives to
 const keyOperand = { form: '<key>', meaning: 'the key' }
 
 export const mapList = clusterCommand({
-  description: 'A list ends after about 1 MiB of values.',
+  description:
+    'A list ends after about 1 MiB of values. It exits with 1 if it has left out keys, unless you asked for that with --limit.',
   operands: [mapOperand, { form: '[prefix]', meaning: 'only keys with this prefix' }],
   flags: limitFlags,
   examples: [
@@ -28,16 +29,18 @@ export const mapList = clusterCommand({
     ['hearsay map list shop:prices eu/ -o ndjson', 'the keys under eu/, one JSON object per line'],
   ],
   run: async (invocation) => {
-    const { client, operands, output, values } = invocation
+    const { client, operands, output, resolved, values } = invocation
     const [map = '', prefix] = operands
     const call = askPath(invocation, `/v1/maps/${namePath(map)}`, { prefix, limit: values.limit })
     const { entries, truncated, otherMaps } = await client.call(call, mapListSchema.loose())
     if (otherMaps !== undefined) {
       output.narrate(`The map ${JSON.stringify(map)} has no keys. ${otherMapsText(otherMaps)}`)
     }
-    if (truncated)
-      output.narrate(`There are more keys than these ${entries.length}. Give a prefix.`)
     output.list(entries, ['KEY', 'VALUE'], ({ key, value }) => [key, jsonText(value)])
+    if (!truncated) return exitCodes.done
+    output.narrate(`There are more keys than these ${entries.length}. Give a prefix.`)
+    const isAsked = resolved.origins.limit.source !== 'default' && entries.length === values.limit
+    return isAsked ? exitCodes.done : exitCodes.failed
   },
 })
 
