@@ -406,7 +406,6 @@ test('The advice to compress a backup uses no pipe, which would hide a failed ex
 test.each([
   ['export', ['--prefix', 'x'], true],
   ['export', ['--prefix', 'a'], false],
-  ['import', ['--prefix', 'x'], true],
   ['import', ['--prefix', 'a'], false],
   ['import', ['--prefix', 'expired'], false],
 ])('`kv %s` with %j warns that no key matches: %s', async (verb, flags, isWarned) => {

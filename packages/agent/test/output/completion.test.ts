@@ -55,7 +55,16 @@ describe.each(installed)('The %s completion script', (shell) => {
 
   test('completes subcommands', () => {
     const found = complete(shell, ['hearsay', 'kv', ''])
-    expect(found.sort()).toEqual(['del', 'export', 'get', 'import', 'list', 'put', 'watch'])
+    expect(found.sort()).toEqual([
+      'apply',
+      'del',
+      'export',
+      'get',
+      'import',
+      'list',
+      'put',
+      'watch',
+    ])
   })
 
   test('completes flags both before and after positional arguments', () => {

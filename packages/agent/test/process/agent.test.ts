@@ -203,8 +203,8 @@ describe('hearsay agent', () => {
     const { gossip, http } = await agent().event('ready')
     const free = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0']
     const refusals = await Promise.all([
-      hearsay('agent', ...free, '--bind', gossip),
-      hearsay('agent', ...free, '--http', http),
+      hearsay('agent', '--bind', gossip, '--http', '127.0.0.1:0'),
+      hearsay('agent', '--bind', '127.0.0.1:0', '--http', http),
       hearsay('agent', ...free, '--key', 'AAAA'),
       hearsay('members', '--http', '127.0.0.1:1'),
     ])

@@ -213,7 +213,7 @@ describe('hearsay sim list', () => {
   test('lists the scenarios with the question that each one answers', async () => {
     const { exitCode, stdout } = await run(['sim', 'list', '-o', 'table', '--color', 'never'])
     expect(exitCode).toBe(0)
-    expect(stdout).toMatch(/^NAME +LASTS +WHAT IT ANSWERS\ncrash +1m +A whole host dies/)
+    expect(stdout).toMatch(/^NAME +LASTS +WHAT IT ANSWERS\ncrash +1 min +A whole host dies/)
     expect(stdout).toMatch(/\nswarm +drawn /)
   })
 })

@@ -57,13 +57,13 @@ export const keysAdd = clientCommand({
   },
 })
 
-export const keysUse = checked('use', 'an existing key, by its id')
-export const keysRemove = checked('remove', 'remove a key by its id')
+export const keysUse = checked('use', ['hearsay keys use 46b8d8fae57da201', 'a key by its id'])
+export const keysRemove = checked('remove', ['hearsay keys remove 46b8d8fae57da201', 'by its id'])
 
 /** Defines a command that first checks whether its change would cut off a member. */
-function checked(change: KeyChange, example: string) {
+function checked(change: KeyChange, example: readonly [string, string]) {
   return clientCommand({
-    ...specificationOf(change, [`hearsay keys ${change} 46b8d8fae57da201`, example]),
+    ...specificationOf(change, example),
     flags: {
       force: toggle('go on even if that cuts off members; works only on the command line'),
     },
