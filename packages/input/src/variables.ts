@@ -42,6 +42,9 @@ export function isEmptyList(text: string): boolean {
   return /^\[\s*\]$/.test(text)
 }
 
+/** The start of a pair. The excluded characters mean that this is part of a value, a URL or JSON. */
+const NAMED = /^[^\s=?&"{[]+=/
+
 /**
  * Splits a list of `K=V` pairs. Commas separate the pairs. Spaces and semicolons do so too, but
  * only if that yields nothing but simple pairs: `a=1 b=2` has two pairs, and `a=x y,b=2` keeps the
@@ -49,9 +52,9 @@ export function isEmptyList(text: string): boolean {
  */
 export function splitPairs(text: string): string[] {
   const items = splitList(text)
-  if (items.every((item) => /^[\w.-]+=[^=]*$/.test(item))) return items
+  if (items.every((item) => NAMED.test(item) && item.split('=').length === 2)) return items
   const parts = text.split(',').flatMap((part) => part.trim() || [])
-  return parts.every((part) => /^[\w.-]+=/.test(part)) ? parts : [text]
+  return parts.every((part) => NAMED.test(part)) ? parts : [text]
 }
 
 function unquoted(text: string): string {

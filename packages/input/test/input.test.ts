@@ -58,6 +58,9 @@ it('readInputFile stops at the size limit when reading an endless device', () =>
 it.each([
   ['a=1 b=2;c=3', ['a=1', 'b=2', 'c=3']],
   ['city=New York, b=2', ['city=New York', 'b=2']],
+  ['role=web,example.io/zone=a', ['role=web', 'example.io/zone=a']],
+  ['aws:zone=a 机房=北京', ['aws:zone=a', '机房=北京']],
+  ['url=/a?ids=1,2&b=3', ['url=/a?ids=1,2&b=3']],
   ['dsn=host=a;port=1', ['dsn=host=a;port=1']],
   ['{"a": 1, "b": 2}', ['{"a": 1, "b": 2}']],
 ])('splitPairs splits %s into its pairs', (text, pairs) => {

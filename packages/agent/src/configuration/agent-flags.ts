@@ -212,7 +212,7 @@ export function readOrigin(text: string): string {
 }
 
 const takes = `KEY=VALUE pairs, or one plain value; together at most ${limits.metaBytes} bytes`
-const pair = /^([A-Za-z0-9_.-]+)=(.*)$/s
+const pair = /^([^=]+)=(.*)$/s
 
 /**
  * Encodes the values of `--meta`. A single plain value is used unchanged, and KEY=VALUE pairs
@@ -220,7 +220,8 @@ const pair = /^([A-Za-z0-9_.-]+)=(.*)$/s
  */
 export function readMetadata(texts: readonly string[]): Uint8Array | undefined {
   if (texts.length === 0) return undefined
-  const pairs = readPairs(texts)
+  // A URL or base64 may contain `=` too, so a single value is a pair only if its name is simple.
+  const pairs = texts.length > 1 || /^[\w.-]+=/.test(texts[0]) ? readPairs(texts) : undefined
   const bytes = new TextEncoder().encode(pairs === undefined ? texts[0] : JSON.stringify(pairs))
   if (bytes.length > limits.metaBytes) throw new Refusal(takes, `${bytes.length} bytes`)
   return bytes

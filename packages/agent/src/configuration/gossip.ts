@@ -7,7 +7,7 @@ import type { agentFlags } from './agent-flags.ts'
 import type { Values } from './flag.ts'
 import type { Origin, Resolved } from './resolve.ts'
 import { effectiveSettings } from './settings.ts'
-import { readTags } from './tags.ts'
+import { configuredTags } from './tags.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
@@ -57,7 +57,7 @@ export function gossipConfiguration(resolved: ResolvedFlags): GossipConfiguratio
 
 function checkMetaSize({ values: { meta, noLinks, serf: asTags }, origins }: ResolvedFlags): void {
   if (meta === undefined) return
-  const { length } = asTags ? encodeTags(readTags(meta)) : meta
+  const { length } = asTags ? encodeTags(configuredTags(meta)) : meta
   const room = limits.metaBytes - (noLinks ? 0 : SPEAKS_BYTES)
   if (length <= room) return
   throw usageFailure(

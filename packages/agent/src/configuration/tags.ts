@@ -13,10 +13,11 @@ const source = 'The metadata'
 
 /**
  * Reads Serf tags in Serf's own encoding, or in a form that the setting `meta` takes: KEY=VALUE
- * pairs, or JSON as in the configuration file. As in Serf, a plain text becomes the tag `role`.
+ * pairs, or JSON as in the configuration file. As in Serf, a name ends at the first `=`, and a text
+ * without one becomes the tag `role`.
  * @throws if the metadata begins like JSON or like Serf's encoding, but is invalid
  */
-export function readTags(meta: Uint8Array): Tags {
+export function readTags(meta: Uint8Array, split = splitPairs): Tags {
   if (meta.length === 0 || meta[0] === TAGS_MARKER) {
     const tags = decodeTags(meta)
     if (tags !== undefined) return tags
@@ -26,7 +27,12 @@ export function readTags(meta: Uint8Array): Tags {
   }
   const text = textFromBytes(meta)
   const isJson = /^\s*(\{|\[\s*["{\]]|"([^"\\]|\\.)*"\s*$)/.test(text)
-  return isJson ? tagsOfJson(parseJsonInput(text, source)) : tagsOfTexts(splitPairs(text), text)
+  return isJson ? tagsOfJson(parseJsonInput(text, source)) : tagsOfTexts(split(text), text)
+}
+
+/** Like `readTags`, for the setting `meta`, whose list was split already. */
+export function configuredTags(meta: Uint8Array): Tags {
+  return readTags(meta, (text) => [text])
 }
 
 function tagsOfJson(json: unknown): Tags {

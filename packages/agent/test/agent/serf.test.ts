@@ -1,9 +1,9 @@
 import { encodeTags } from '@hearsay/serf'
 import { expect, test } from 'vitest'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
-import { agentFlags } from '../../src/configuration/agent-flags.ts'
+import { agentFlags, readMetadata } from '../../src/configuration/agent-flags.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
-import { readTags } from '../../src/configuration/tags.ts'
+import { configuredTags, readTags } from '../../src/configuration/tags.ts'
 
 const configure = (commandLine) =>
   agentConfiguration(resolveFlags(agentFlags, { commandLine, environment: {} }))
@@ -68,4 +68,20 @@ test.each([
   [{ serf: on, kv: ['go-example'] }, /use one of them/],
 ])('the agent flags %j are rejected', async (flags, reason) => {
   await expect(configure(flags)).rejects.toThrow(reason)
+})
+
+test.each([
+  [['topology.kubernetes.io/zone=a'], { 'topology.kubernetes.io/zone': 'a' }],
+  [['role=web', 'my 机房?=a'], { role: 'web', 'my 机房?': 'a' }],
+  [['ldap/dn=cn=a,dc=b'], { 'ldap/dn': 'cn=a,dc=b' }],
+])('the values %j of --meta become tags, as with the flag -tag of Serf', (texts, tags) => {
+  expect(configuredTags(readMetadata(texts))).toEqual(tags)
+})
+
+test('a list of tags may have a name with a slash', () => {
+  expect(readTags(Buffer.from('role=web,a.io/zone=a'))).toEqual({ role: 'web', 'a.io/zone': 'a' })
+})
+
+test('without Serf, a single URL stays plain metadata', () => {
+  expect(Buffer.from(readMetadata(['http://a/?b=c'])).toString()).toBe('http://a/?b=c')
 })

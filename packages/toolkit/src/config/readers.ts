@@ -43,7 +43,7 @@ export function readKey(given: string): Uint8Array {
 
 /** Parses HEARSAY_META, which is either comma-separated `K=V` pairs or a JSON object. */
 export function readMeta(given: string): object {
-  const pairs = splitPairs(given).map((each) => /^([A-Za-z0-9_.-]+)=(.*)$/s.exec(each))
+  const pairs = splitPairs(given).map((each) => /^([^\s=?&"{[]+)=(.*)$/s.exec(each))
   if (pairs.every((each) => each !== null)) {
     return Object.fromEntries(pairs.map(([, name, value]) => [name, value]))
   }

@@ -136,10 +136,12 @@ describe('environment variables', () => {
     expect([given.linkPort, given.minimum]).toEqual([9001, 2])
     expect(given.keys.map(({ length }) => length)).toEqual([32, 16])
     expect(settings({}, { HEARSAY_META: '{"zone":"c"}' }).meta).toEqual({ zone: 'c' })
+    expect(settings({}, { HEARSAY_META: 'a=b,c.io/d=e' }).meta).toEqual({ a: 'b', 'c.io/d': 'e' })
   })
 
   it.each([
     ['HEARSAY_META', 'zone', 'K=V or a JSON object'],
+    ['HEARSAY_META', '["a=b", 1]', 'K=V or a JSON object'],
     ['HEARSAY_META', '[1]', 'K=V or a JSON object'],
     ['HEARSAY_BIND', '127.0.0.1:99999', '0 to 65535'],
     ['HEARSAY_LINK_PORT', 'x', '0 to 65535'],

@@ -9,7 +9,7 @@ import { printWarning } from '@hearsay/memberlist/internal'
 import { openTcpTransport, openTlsTransport } from '@hearsay/memberlist/transport'
 import { Serf } from '@hearsay/serf'
 import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
-import { readTags } from '../../configuration/tags.ts'
+import { configuredTags } from '../../configuration/tags.ts'
 import type { Keys } from './keys.ts'
 import { place } from './ports.ts'
 
@@ -41,7 +41,7 @@ export async function openGossip(
     ...(advertise !== undefined && { advertise }),
   }
   if (!configuration.serf) return { list: await Memberlist.create({ ...options, meta, delegate }) }
-  const serf = await Serf.create({ ...options, tags: readTags(meta), saveKeys: save })
+  const serf = await Serf.create({ ...options, tags: configuredTags(meta), saveKeys: save })
   return { list: serf.memberlist, serf }
 }
 
