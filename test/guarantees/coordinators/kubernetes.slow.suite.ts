@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { createServer, request } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -37,12 +37,16 @@ function addSlice(service: string, hosts: string[], more: object = {}) {
 }
 
 /** Passes requests on to the real server, unless `statusFor` answers them. It can shift the date. */
-async function proxy(statusFor: (request: IncomingMessage) => number | false, shiftMs = 0) {
+async function proxy(
+  statusFor: (request: IncomingMessage) => number | false,
+  shiftMs = 0,
+  refusal: OutgoingHttpHeaders = { 'retry-after': '1' },
+) {
   const cert = readFileSync(server.access.caFile)
   const key = readFileSync(join(server.folder, 'apiserver.key'))
   const front = createServer({ cert, key }, (incoming, outgoing) => {
     const status = statusFor(incoming)
-    if (status) return void outgoing.writeHead(status, { 'retry-after': '1' }).end()
+    if (status) return void outgoing.writeHead(status, refusal).end()
     const { method, headers, url = '' } = incoming
     const passed = request(server.access.url + url, { method, headers, ca: cert }, (answer) => {
       const date = new Date(Date.now() + shiftMs).toUTCString()
@@ -99,6 +103,18 @@ it('the Kubernetes coordinator waits as long as Retry-After says when it gets an
   const url = await proxy(({ url }) => url === LEASES && times.push(performance.now()) === 1 && 429)
   expect(await firstClaim(coordinator({ url }))).toBe(true)
   expect(times[1] - times[0]).toBeGreaterThan(900)
+})
+
+it('the Kubernetes coordinator leaves an API server that is shutting down, without waiting for Retry-After', async () => {
+  const [open, draining] = [new Set(), new Set()]
+  const statusFor = ({ socket }: IncomingMessage) => open.add(socket) && draining.has(socket) && 429
+  const url = await proxy(statusFor, 0, { 'retry-after': '3600', connection: 'close' })
+  const { leases } = await connect(coordinator({ url, leaseMs: 600_000 }), unique())
+  const requests = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => ({ name, holder: 'one' }))
+  const [grant] = await leases.acquire(requests, never())
+  for (const socket of open) draining.add(socket)
+  expect(await leases.renew([{ ...requests[0], token: 0n, ...grant }], never())).toEqual([true])
+  expect(await leases.claim(job, never())).toBe(true)
 })
 
 it("the Kubernetes coordinator finds the Service that selects its pod, and lists that Service's pods with their gossip ports, even if they are not ready", async () => {

@@ -56,6 +56,20 @@ it('the MongoDB coordinator follows a replica set of three to its new primary, a
   await expect(leases.acquire([job], never())).rejects.toThrow('unavailable')
 })
 
+it('the MongoDB driver never repeats a write of the coordinator, even if the URL asks for that', async () => {
+  const url = `${server.url}&retryWrites=true`
+  const { leases } = await connect(mongodb(url), unique())
+  const name = unique()
+  await withDatabase(url, (db) => db.command({ profile: 2 }))
+  await leases.claim({ ...job, name }, never())
+  const { command } = await withDatabase(url, async (db) => {
+    await db.command({ profile: 0 })
+    return db.collection('system.profile').findOne({ 'command.query._id': { $regex: name } })
+  })
+  // The driver numbers every write that it may send again.
+  expect(Object.keys(command)).not.toContain('txnNumber')
+})
+
 it('on a standalone server, the MongoDB coordinator grants leases, but fence() reports that it needs a replica set', async () => {
   const url = atPort(server.url, (await server.copy()).port)
   const { leases, lease, client } = await holding(url)

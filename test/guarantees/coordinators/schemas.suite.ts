@@ -1,7 +1,7 @@
 // Which schema of PostgreSQL has hearsay's tables, and what hearsay says behind a full pooler.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fence, postgres } from 'hearsay/postgres'
+import { fence, postgres, schemaSql } from 'hearsay/postgres'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import type { LocalPostgres } from '../../../scripts/testing/local-postgres.ts'
 import { defer, root, startPostgres } from '../../support/index.ts'
@@ -38,6 +38,40 @@ async function start(url: string, app = 'shop') {
     list: () => connection.discovery.lookup({ name: 'a', host: '::1', port: 1, signal: never() }),
   }
 }
+
+describe("with Supabase's default privileges, the PostgreSQL coordinator", () => {
+  const DEFAULTS = `GRANT USAGE ON SCHEMA public TO PUBLIC;
+    ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO anon, authenticated, limited`
+  const rolesAt = async (url: string) => {
+    const rows = await sql(
+      url,
+      `SELECT DISTINCT grantee::text FROM information_schema.role_table_grants
+      WHERE table_name LIKE 'hearsay%' ORDER BY 1`,
+    )
+    return rows.map(({ grantee }) => grantee)
+  }
+  beforeAll(async () => {
+    await sql(server.url, 'CREATE ROLE anon; CREATE ROLE authenticated')
+  })
+
+  it.each([
+    ['new', ''],
+    ['existing', schemaSql],
+  ])('takes %s tables from the public roles, and from no other role', async (_, migration) => {
+    const { direct } = await newDatabase(`${DEFAULTS}; ${migration}`)
+    const all = await Promise.all([1, 2, 3, 4].map(() => start(direct)))
+    expect(await rolesAt(direct)).toEqual(['limited', 'postgres'])
+    expect(all.map(({ warnings }) => warnings())).toEqual(['', '', '', ''])
+  })
+
+  it('prints the statements that hide tables of another owner', async () => {
+    const { direct, limited } = await newDatabase(`${DEFAULTS}; ${schemaSql}`)
+    const { warnings } = await start(limited)
+    await sql(direct, warnings().split('run this as their owner: ')[1])
+    expect(await rolesAt(direct)).toEqual(['limited', 'postgres'])
+    expect((await start(limited)).warnings()).toBe('')
+  })
+})
 
 describe("when a connection pooler passes on another client's session settings, the PostgreSQL coordinator", () => {
   it.each(['SET search_path TO tenant', "SET search_path TO ''"])(

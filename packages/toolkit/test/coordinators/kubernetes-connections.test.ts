@@ -24,14 +24,14 @@ async function poolOf(size: number, patienceMs = 0) {
   server.on('secureConnection', (socket) => numbers.set(socket, numbers.size + 1))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const url = `https://127.0.0.1:${server.address().port}`
-  const exchange = (signal: AbortSignal, method = 'GET') =>
+  const exchange = (signal: AbortSignal, method = 'GET', needsNew = false, path = '') =>
     pool
-      .exchange(url, { method, ca: cert, servername: CERTIFIED_NAME }, '', signal)
+      .exchange(url + path, { method, ca: cert, servername: CERTIFIED_NAME }, '', signal, needsNew)
       .catch(() => 'closed')
   /** Resolves when the server has the request, with the number of its connection. */
-  const send = async (method?: string) => {
+  const send = async (method?: string, needsNew?: boolean) => {
     const caller = new AbortController()
-    const reply = exchange(caller.signal, method)
+    const reply = exchange(caller.signal, method, needsNew)
     const [{ socket }, response] = await once(server, 'request')
     const answer = async () => {
       response.end('answer')
@@ -48,7 +48,7 @@ async function poolOf(size: number, patienceMs = 0) {
     return requests
   }
   for (const { answer } of await sendMany(size)) await answer()
-  return { exchange, send, sendMany }
+  return { server, exchange, send, sendMany }
 }
 
 describe('after a request to Kubernetes has timed out, the connection pool', () => {
@@ -128,4 +128,29 @@ describe('after a request to Kubernetes has timed out, the connection pool', () 
       expect(await answer()).toBe(outcome)
     },
   )
+})
+
+it('the pool of connections to Kubernetes opens a new connection on request, although others are idle', async () => {
+  const { send } = await poolOf(4)
+  expect((await send('GET', true)).connection).toBe(5)
+})
+
+it('a full pool of connections to Kubernetes sends writes first, then the newest read, and no abandoned request', async () => {
+  const { server, exchange, sendMany } = await poolOf(0)
+  const [first] = await sendMany(8)
+  const paths = []
+  server.on('request', ({ url }, response) => paths.push(url) && response.end())
+  const [waiting, abandoned] = [new AbortController(), new AbortController()]
+  const replies = [
+    exchange(waiting.signal, 'GET', false, '/old'),
+    exchange(waiting.signal, 'PUT', false, '/put'),
+    exchange(abandoned.signal, 'PUT', false, '/abandoned'),
+    exchange(waiting.signal, 'POST', false, '/post'),
+    exchange(waiting.signal, 'GET', false, '/new'),
+  ]
+  abandoned.abort()
+  expect(await replies[2]).toBe('closed')
+  await first.answer()
+  await Promise.all(replies)
+  expect(paths).toEqual(['/put', '/post', '/new', '/old'])
 })

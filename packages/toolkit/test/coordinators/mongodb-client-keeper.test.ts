@@ -25,6 +25,7 @@ async function connected() {
         await sleep(server.loginMs)
         if (server.refusesLogins) throw new Error('The server has too many connections.')
       },
+      ping: () => (client.isDead ? new Promise(() => undefined) : sleep(server.replyMs)),
       close: async () => void Object.assign(client, { isClosed: true }),
     }
     clients.push(client)
@@ -161,6 +162,28 @@ describe("when a MongoDB client's connections are dead, the client keeper", () =
     expect(open()).toEqual([1])
     server.refusesLogins = false
     expect([await finish(), await finish()]).toEqual(['timed out', 4])
+  })
+})
+
+describe("when only one of a MongoDB client's connections is dead, the client keeper", () => {
+  async function afterTimeout(options) {
+    const setting = await connected()
+    setting.server.loginMs = 2_500
+    setting.cut()
+    await setting.finish(options)
+    setting.clients[0].isDead = false
+    return setting
+  }
+
+  it('sends the next urgent call to that client, without waiting for a new login', async () => {
+    const { finish } = await afterTimeout(URGENT)
+    expect(await finish(URGENT)).toBe(1)
+  })
+
+  it('still replaces the client for the ordinary calls', async () => {
+    const { finish } = await afterTimeout({})
+    await finish(URGENT)
+    expect(await finish({ timeoutMs: 3_000 })).toBe(2)
   })
 })
 

@@ -101,9 +101,10 @@ export class Api {
   }
 
   private async send(call: Call): Promise<unknown> {
+    let isDraining = false
     for (let attempt = 1; ; attempt++) {
       const sentAt = systemClock.now()
-      const { status, headers, body } = await this.exchange(call)
+      const { status, headers, body } = await this.exchange(call, isDraining)
       if (status < 300 || call.tolerated?.includes(status)) {
         const date = Date.parse(headers.date ?? '')
         if (Number.isNaN(date)) throw unavailable('its answer has no Date header')
@@ -111,13 +112,17 @@ export class Api {
         return status < 300 ? JSON.parse(body) : undefined
       }
       if (status !== TOO_MANY_REQUESTS || attempt === MAX_ATTEMPTS) throw refusal(status, body)
+      // A server that is shutting down also closes the connection. Its Retry-After is longer than a
+      // renewal can wait, and a new connection reaches another server.
+      isDraining = headers.connection?.toLowerCase() === 'close'
+      if (isDraining) continue
       const seconds = /^\d+$/.exec(headers['retry-after'] ?? '')?.[0] ?? 1
       await new Promise<void>((resolve) => systemClock.after(Number(seconds) * 1_000, resolve))
       call.signal.throwIfAborted()
     }
   }
 
-  private exchange(call: Call): Promise<Reply> {
+  private exchange(call: Call, needsNew: boolean): Promise<Reply> {
     const { method, path, signal } = call
     const { token, ca } = this.access.credentials()
     const body = JSON.stringify(call.body) ?? ''
@@ -129,7 +134,8 @@ export class Api {
       'user-agent': 'hearsay',
     }
     const connections = call.isRenewal ? this.renewals : this.general
-    return connections.exchange(this.access.url + path, { method, headers, ca }, body, signal)
+    const options = { method, headers, ca }
+    return connections.exchange(this.access.url + path, options, body, signal, needsNew)
   }
 }
 

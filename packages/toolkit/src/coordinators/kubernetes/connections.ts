@@ -4,13 +4,15 @@ import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { checkServerIdentity, systemClock } from '@hearsay/memberlist/internal'
 import { silentSince } from '../deadline.ts'
+import { Turns } from './turns.ts'
 
-const AGENT = { keepAlive: true, maxSockets: 8, timeout: 30_000, checkServerIdentity }
+const MAX_CONNECTIONS = 8
+const AGENT = { keepAlive: true, timeout: 30_000, checkServerIdentity }
 /**
  * The maximum number of abandoned reads that get extra time. Their connections may be dead, so some
  * of the pool must stay free for the next attempts.
  */
-const MAX_LINGERING = AGENT.maxSockets - 2
+const MAX_LINGERING = MAX_CONNECTIONS - 2
 
 export interface Reply {
   readonly status: number
@@ -21,6 +23,7 @@ export interface Reply {
 /** A pool of connections to the API server, which leaves dead connections behind after a timeout. */
 export class Connections {
   private readonly agent = new Agent(AGENT)
+  private readonly turns = new Turns(MAX_CONNECTIONS)
   private readonly answeredAt = new WeakMap<Socket, number>()
   private readonly lingering = new Set<ClientRequest>()
   private readonly patienceMs: number
@@ -30,14 +33,39 @@ export class Connections {
     this.patienceMs = patienceMs
   }
 
-  /** Sends a request, and reads the whole reply. `signal` must not have aborted yet. */
+  /**
+   * Sends a request, and reads the whole reply. `signal` must not have aborted yet.
+   * @param needsNew true if the open connections may lead to a server that is shutting down
+   */
   async exchange(
     url: string,
     options: RequestOptions,
     body: string,
     signal: AbortSignal,
+    needsNew = false,
   ): Promise<Reply> {
     const calledAt = systemClock.now()
+    if (!this.turns.tryEnter()) await this.turns.wait(options.method === 'GET', signal)
+    try {
+      signal.throwIfAborted()
+      if (needsNew) this.closeIdle(Number.POSITIVE_INFINITY)
+      return await this.send(url, options, body, signal, calledAt)
+    } finally {
+      this.turns.leave()
+    }
+  }
+
+  close(): void {
+    this.agent.destroy()
+  }
+
+  private async send(
+    url: string,
+    options: RequestOptions,
+    body: string,
+    signal: AbortSignal,
+    calledAt: number,
+  ): Promise<Reply> {
     const outgoing = request(url, { ...options, agent: this.agent })
     let sentAt = Number.NEGATIVE_INFINITY
     let cancelTimer = (): void => undefined
@@ -72,10 +100,6 @@ export class Connections {
       cancelTimer()
       this.lingering.delete(outgoing)
     }
-  }
-
-  close(): void {
-    this.agent.destroy()
   }
 
   /**

@@ -12,6 +12,8 @@ const REPLACEMENT_INTERVAL_MS = 2_000
 export interface Closable {
   /** Logs in, and resolves when the server has answered. */
   open(): Promise<void>
+  /** Resolves when the server has answered on any of the client's connections. */
+  ping(): Promise<unknown>
   /** Never rejects. */
   close(): Promise<void>
 }
@@ -40,7 +42,8 @@ type Priority = 'urgent' | 'ordinary'
  * cannot be told to drop its pooled connections, and would try one dead connection after another.
  *
  * A timeout does not show whether the connections are dead or the server is slow. So a new client
- * races against the overdue operation, and takes over only if it gets its reply first.
+ * races against the overdue operation, and takes over only if it gets its reply first. The
+ * server may refuse that client, so an urgent call also goes ahead if the old one answers a ping.
  */
 export class ClientKeeper<Client extends Closable> {
   private readonly parts: Parts<Client>
@@ -98,6 +101,7 @@ export class ClientKeeper<Client extends Closable> {
     }
     try {
       this.startRace()
+      if (isUrgent) this.probe()
       await this.decided.until(() => !this.waiting.has(priority), CALL_TIMEOUT_MS)
       const client = this.current ?? (await this.openFirst())
       this.checkOpen()
@@ -181,6 +185,16 @@ export class ClientKeeper<Client extends Closable> {
   private startRace(): void {
     const { current } = this
     if (current !== undefined && this.waiting.size > 0) this.race ??= this.replace(current)
+  }
+
+  /** Ends the wait of urgent calls if the current client still has a connection that works. */
+  private probe(): void {
+    const { current, waiting } = this
+    if (current === undefined || !waiting.has('urgent')) return
+    const proceed = (): void => {
+      if (current === this.current && waiting.delete('urgent')) this.decided.notify()
+    }
+    current.ping().then(proceed, () => undefined)
   }
 
   private async replace(old: Client): Promise<void> {

@@ -40,6 +40,9 @@ const OWN_OPTIONS = {
   socketTimeoutMS: 8_000,
   waitQueueTimeoutMS: 8_000,
   readConcernLevel: 'local',
+  // The driver would repeat a write that its caller has long given up. That could win a claim for a
+  // call that no longer runs the job.
+  retryWrites: false,
 } satisfies MongoClientOptions
 
 /**
@@ -95,16 +98,18 @@ export class Database {
       const own = createClient(driver, target)
       const collections = collectionsOf(own.db(target.database, DATABASE_OPTIONS))
       followServer(own, this.server)
+      const ping = (): Promise<unknown> => collections.db.command({ ping: 1 })
       const open = async (): Promise<void> => {
         await own.connect()
         this.keeper.checkOpen()
         // A replacement skips the preparation, because a renewal may be waiting for it.
-        if (isPrepared) await collections.db.command({ ping: 1 })
+        if (isPrepared) await ping()
         else await prepareCollections(collections, warnOnce)
         isPrepared = true
       }
       return {
         open,
+        ping,
         collections: () => collections,
         close: () => own.close().catch(() => undefined),
       }

@@ -2,6 +2,7 @@ import type { QueryConfig } from 'pg'
 import type { Prepared, Send } from '../database/sql-database.ts'
 import { failureOf, SetupError } from '../engine.ts'
 import { FILLFACTOR, NEEDS_FILLFACTOR, setFillfactor } from './fillfactor.ts'
+import { hideTables, IS_EXPOSED } from './public-roles.ts'
 import { type Candidates, candidateSchemas } from './search-path.ts'
 
 const tablesSql = (prefix: string): string => `CREATE TABLE IF NOT EXISTS ${prefix}hearsay_leases (
@@ -37,7 +38,7 @@ const INSPECT = `
     bool_and(has_table_privilege(pg_class.oid, privilege)
       AND has_schema_privilege(relnamespace, 'USAGE')) AS allowed,
     current_setting('synchronous_commit') <> 'off' AS durable,
-    bool_or(${NEEDS_FILLFACTOR}) AS needs_fillfactor,
+    bool_or(${NEEDS_FILLFACTOR}) AS needs_fillfactor, bool_or(${IS_EXPOSED}) AS exposed,
     EXISTS (SELECT FROM pg_namespace WHERE nspname = $1::text) AS present,
     (SELECT string_agg(relnamespace::regnamespace::text, ', ') FROM pg_class
       WHERE relname = 'hearsay_claims' AND relkind = 'r'
@@ -49,7 +50,15 @@ const INSPECT = `
 
 /** The result of inspecting a schema. Booleans come in PostgreSQL's text form, `t` or `f`. */
 type Inspection = Record<
-  'role' | 'schema' | 'name' | 'complete' | 'allowed' | 'durable' | 'present' | 'needs_fillfactor',
+  | 'role'
+  | 'schema'
+  | 'name'
+  | 'complete'
+  | 'allowed'
+  | 'durable'
+  | 'present'
+  | 'needs_fillfactor'
+  | 'exposed',
   string
 > & { readonly others: string | null }
 
@@ -71,8 +80,12 @@ export async function prepareTables(
   for (const name of names) {
     try {
       const found = await prepareIn(send, name)
+      const exposure = found.exposed === 't' ? await hideTables(send, found.schema) : []
       if (found.needs_fillfactor === 't') await setFillfactor(send, found.schema)
-      return { schema: found.schema, warnings: warningsOf(found, choice, passedOver) }
+      return {
+        schema: found.schema,
+        warnings: [...exposure, ...warningsOf(found, choice, passedOver)],
+      }
     } catch (error) {
       if (!(error instanceof SetupError)) throw error
       refusal ??= error
