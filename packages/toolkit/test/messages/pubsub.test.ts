@@ -131,13 +131,24 @@ describe('a slow topic listener', () => {
     expect([gaps, heard.slice(-100)]).toEqual([[], topics])
   })
 
-  it('does not pass its backlog to a later subscription', () => {
+  it('passes its backlog to a subscription that replaces it in the same turn', () => {
     const { pubsub, subscription, heard, receive, finish } = open()
     receive(range(100))
     pubsub.unsubscribe('slow')
     pubsub.subscribe('slow', subscription, false)
     finish()
-    expect(heard).toEqual(range(5))
+    expect(heard).toEqual(range(100))
+  })
+
+  it('does not pass its backlog to a subscription of a later turn', () => {
+    const { pubsub, subscription, heard, receive, finish } = open()
+    receive(range(100), 'a', 'quiet')
+    receive(range(100).map((each) => -1 - each))
+    pubsub.unsubscribe('slow')
+    finish(50)
+    pubsub.subscribe('slow', subscription, false)
+    finish()
+    expect(heard).toEqual(range(100))
   })
 
   it('gets no more queued messages after the process has left', () => {
@@ -168,3 +179,15 @@ it.each([
     expect(heard).toEqual([0, 'missed'])
   },
 )
+
+it('subscriptions that end within one turn do not pile up beyond their memory share', () => {
+  const { pubsub, subscription } = open(2 ** 20)
+  const held = new Set()
+  const links = { subscribe: (name) => held.add(name), unsubscribe: (name) => held.delete(name) }
+  pubsub.attach('self', links)
+  for (const index of range(1_000)) {
+    pubsub.subscribe(`topic ${index}`, subscription, false)
+    pubsub.unsubscribe(`topic ${index}`)
+  }
+  expect(held.size).toBeLessThan(275)
+})

@@ -156,3 +156,32 @@ it('publish() rejects a non-boolean `self`, and sends nothing', async () => {
   )
   expect(heard).toEqual(['true', 'undefined', 'null'])
 })
+
+it('a topic loses no message when its subscription is ended and renewed in one turn', async () => {
+  await using world = new Deployment(1)
+  const [publisher, viewer] = [await world.join({}), await world.join({})]
+  const topic = viewer.cluster.topic('cars')
+  const heard = []
+  topic.on('gap', () => heard.push('gap'))
+  let stop = topic.subscribe((data) => heard.push(data))
+  await world.during(topic.ready())
+  const sent = Array.from({ length: 40 }, (_, index) => index)
+  for (const index of sent) {
+    void publisher.cluster.topic('cars').publish(index)
+    await world.advance(0.25)
+    stop()
+    stop = topic.subscribe((data) => heard.push(data))
+  }
+  await world.advance(100)
+  expect(heard).toEqual(sent)
+})
+
+it('a publisher stops counting a process whose subscription has ended', async () => {
+  await using world = new Deployment(1)
+  const [publisher, viewer] = [await world.join({}), await world.join({})]
+  const stop = viewer.cluster.topic('cars').subscribe(() => undefined)
+  await world.advance(100)
+  stop()
+  await world.advance(100)
+  expect(await world.during(publisher.cluster.topic('cars').publish(1))).toEqual({ receivers: 0 })
+})

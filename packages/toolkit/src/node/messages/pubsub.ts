@@ -2,6 +2,7 @@ import { SegmentedMap } from '@hearsay/memberlist/internal'
 import { type GapReason, type LinkNode, linkLimits, type Messages } from '@hearsay/memberlist/links'
 import { decodeValues } from '../../codec/values.ts'
 import { HearsayError } from '../../common/errors.ts'
+import { oncePerTurn } from '../../common/timing.ts'
 import type { Logger } from '../../config/settings.ts'
 import type { KeepAlive } from '../lifecycle/keep-alive.ts'
 import type { Memory } from '../load/memory.ts'
@@ -37,6 +38,12 @@ export class PubSub {
   pendingChanges: (() => void) | undefined
   readonly unknownSubscribers: UnknownSubscribers
   private readonly receivers = new SegmentedMap<string, Subscribed>()
+  /**
+   * The subscriptions that have ended in this turn of the event loop. Peers are told only after the
+   * turn, so that a program that subscribes again at once misses no message.
+   */
+  private readonly ended = new Map<string, Subscribed>()
+  private readonly announceEndsSoon: () => void
   private readonly outbox: Outbox
   private readonly inbox: Inbox
   private links: LinkNode | undefined
@@ -47,6 +54,7 @@ export class PubSub {
 
   constructor({ clock, slices, memory }: WaitParts, keepAlive: KeepAlive, logger: Logger) {
     this.shares = memory.shares
+    this.announceEndsSoon = oncePerTurn(clock, () => this.announceEnds())
     this.unknownSubscribers = new UnknownSubscribers(clock, logger)
     this.messageBytes = Math.min(
       linkLimits.publicationBytes,
@@ -116,6 +124,16 @@ export class PubSub {
       const text = `There is no memory for a subscription to "${topic}". End other subscriptions first.`
       throw new HearsayError('ERR_OVERLOAD', text)
     }
+    const resumed = this.ended.get(topic)
+    if (resumed !== undefined) {
+      this.ended.delete(topic)
+      resumed.subscription = subscription
+      this.receivers.set(topic, resumed)
+      return
+    }
+    // The links still hold the ended subscriptions, so those count towards both limits.
+    const max = Math.min(linkLimits.subscriptions, this.shares.subscriptions.maxBytes / bytesOf(''))
+    if (this.receivers.size + this.ended.size >= max) this.announceEnds()
     this.links?.subscribe(topic)
     this.receivers.set(topic, { topic, subscription, isUrgent, backlogBytes: 0, ready: undefined })
   }
@@ -151,7 +169,8 @@ export class PubSub {
     receiver.subscription = undefined
     this.receivers.delete(topic)
     this.shares.subscriptions.release(bytesOf(topic))
-    this.links?.unsubscribe(topic)
+    this.ended.set(topic, receiver)
+    this.announceEndsSoon()
   }
 
   deliver(topic: string, from: string, run: Messages): void {
@@ -184,6 +203,11 @@ export class PubSub {
   /** Drops undelivered messages after the node has left. */
   close(): void {
     this.inbox.clear()
+  }
+
+  private announceEnds(): void {
+    for (const topic of this.ended.keys()) this.links?.unsubscribe(topic)
+    this.ended.clear()
   }
 
   private takeChanges(): boolean {
