@@ -77,7 +77,7 @@ export class ExpressStore {
     const { name, windowMs } = this
     const rule = { name: this.prefix, limit: this.limit }
     const { cluster, exact } = this.options
-    const counter = { cluster, exact, name, key, windowMs, rule }
+    const counter = { cluster, exact, name, key, windowMs, rule, hasNoBans: true }
     const { count: totalHits, resetAfterMs } = await count(counter, operation, cost)
     return { totalHits, resetTime: new Date(Date.now() + resetAfterMs) }
   }

@@ -191,7 +191,8 @@ export class Counts {
     const count = allowed ? countAfter(before, take) : before
     const keepsTime = known !== undefined && operation !== 'extend'
     const endsAt = keepsTime ? known.endsAt : now + windowMs
-    const isNews = isReset || count < before || (before < max && count >= max)
+    const isLower = count < before || endsAt < (known?.endsAt ?? endsAt)
+    const isNews = isReset || isLower || (before < max && count >= max)
     const isUrgentNews = isReset && isUrgent(existing, setAt, take)
     if (isReset) {
       setAt = at ?? this.logicalClock.next(now)
@@ -354,6 +355,14 @@ export function limitOf({ limit, hostLimit }: Take): number {
  */
 export function limiterOf(key: string): string {
   return key.slice(0, key.indexOf('\n'))
+}
+
+/**
+ * Whether a key's window lasts longer than a new one would, because it was opened under another
+ * `windowMs`. The owner rounds the time up, which can add 1 ms.
+ */
+export function outlasts({ resetAfterMs }: { resetAfterMs: number }, windowMs: number): boolean {
+  return resetAfterMs > Math.ceil(windowMs) + 1
 }
 
 export function overwrites({ operation }: Take): boolean {

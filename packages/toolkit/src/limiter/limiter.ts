@@ -6,6 +6,7 @@ import type { LateCalls } from '../node/lifecycle/late-calls.ts'
 import {
   type Counted,
   type Operation,
+  outlasts,
   overwrites,
   type Take,
   type Taken,
@@ -135,7 +136,7 @@ export class Limiter {
       this.host.checkOpen()
       this.read(take, resolve)
     })
-    const counted = await this.host.lateCalls.paced(reading)
+    const counted = this.shorten(take, await this.host.lateCalls.paced(reading))
     const count = Math.max(0, counted.count - this.host.reserves.left(take.key))
     return takenOf(count + cost <= limit, Math.max(0, limit - count), counted.resetAfterMs)
   }
@@ -222,12 +223,14 @@ export class Limiter {
     const { key, limit } = take
     const { exact } = this.options
     const spent = exact ? undefined : host.reserves.spend(take)
-    const known = spent
-      ? takenOf(true, limit - spent.count, spent.resetAfterMs)
-      : refusals.find(take)
+    const known =
+      spent && !outlasts(spent, take.windowMs)
+        ? takenOf(true, limit - spent.count, spent.resetAfterMs)
+        : refusals.find(take)
     if (known === undefined) {
       const { lifts } = refusals
-      const done: Done = (counted, isFromOwner) => {
+      const done: Done = (answer, isFromOwner) => {
+        const counted = this.shorten(take, answer)
         const { allowed, count, resetAfterMs } = counted
         if (isFromOwner && !allowed && lifts === refusals.lifts) refusals.add(take, counted)
         resolve(this.withStats(takenOf(allowed, Math.max(0, limit - count), resetAfterMs)))
@@ -237,6 +240,17 @@ export class Limiter {
     } else if (mayCheck && !known.allowed && refusals.beginCheck(key)) {
       this.read({ ...take, cost: 0 }, () => this.decide(take, resolve, false))
     } else resolve(this.withStats(known))
+  }
+
+  /**
+   * Cuts a window down to the current `windowMs`, and keeps its count. After a deploy that shortens
+   * the window, a client could otherwise be refused until the old window has ended.
+   */
+  private shorten(take: Take, counted: Counted): Counted {
+    if (!outlasts(counted, take.windowMs)) return counted
+    this.host.reserves.lift(take.key)
+    this.host.count({ ...take, operation: 'extend', cost: 0, at: undefined }, () => undefined)
+    return { ...counted, resetAfterMs: Math.ceil(take.windowMs) }
   }
 
   private read(take: Take, done: (counted: Counted) => void): void {

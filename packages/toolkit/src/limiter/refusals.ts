@@ -1,6 +1,6 @@
 import { Expiring } from '../common/expiring.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import { type Counted, type Take, type Taken, takenOf } from './counts.ts'
+import { type Counted, outlasts, type Take, type Taken, takenOf } from './counts.ts'
 
 const RECHECK_MS = 1_000
 /**
@@ -46,12 +46,13 @@ export class Refusals {
    * Returns the cached refusal that applies to the operation, or undefined if the key's owner has
    * to be asked.
    */
-  find({ key, cost, limit }: Take): Taken | undefined {
+  find({ key, cost, limit, windowMs }: Take): Taken | undefined {
     if (this.byKey.size === 0) return undefined
     const now = this.clock.now()
     const refusal = this.byKey.get(now, key)
     if (refusal?.limit !== limit || refusal.remaining >= cost) return undefined
-    return takenOf(false, refusal.remaining, Math.ceil(refusal.endsAt - now))
+    const taken = takenOf(false, refusal.remaining, Math.ceil(refusal.endsAt - now))
+    return outlasts(taken, windowMs) ? undefined : taken
   }
 
   add({ key, limit }: Take, { count, resetAfterMs, setAt = 0 }: Counted): void {

@@ -1,7 +1,7 @@
 import { shown } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
 import { type LimitSource, type LimitState, windowState } from '../../diagnostics/limit-access.ts'
-import type { Counted, Operation } from '../../limiter/counts.ts'
+import { type Counted, type Operation, outlasts } from '../../limiter/counts.ts'
 import type { Limiter } from '../../limiter/limiter.ts'
 import { internalsOf } from '../support/internals.ts'
 import { fitName } from '../support/names.ts'
@@ -30,6 +30,11 @@ export interface Counter extends RateLimitOptions {
   readonly rule: Rule
   /** The limit for this request, if the library passes it. Default: the rule's limit. */
   readonly limit?: unknown
+  /**
+   * True if the library never makes a window longer than `windowMs`, as a ban would. A longer window
+   * then stems from an earlier deploy's rule, and is shortened.
+   */
+  readonly hasNoBans?: boolean
 }
 
 /** The details of a library's limiter that the command `hearsay limit` needs. */
@@ -66,8 +71,13 @@ export async function count(
   internals.limits.add(name + (counter.rule.keyPrefix ?? ''), new HostLimit(limiter, counter.rule))
   const { limit = counter.rule.limit } = counter
   const known = typeof limit === 'number' && limit > 0 ? limit : undefined
-  if (counter.exact !== false) return await limiter.count(key, operation, amount, known)
-  return await limiter.countInexactly(key, operation, amount, known)
+  const counted = await (counter.exact === false
+    ? limiter.countInexactly(key, operation, amount, known)
+    : limiter.count(key, operation, amount, known))
+  if (counter.hasNoBans !== true || operation === 'extend' || !outlasts(counted, rules.windowMs))
+    return counted
+  await count(counter, 'extend', 0)
+  return { ...counted, resetAfterMs: rules.windowMs }
 }
 
 class HostLimit implements LimitSource {

@@ -155,7 +155,10 @@ export class FastifyStore {
     const { cluster, exact, name } = this
     this.serving.counted()
     const rule = { name: this.label, limit: this.settings.max }
-    const counter = { cluster, exact, name, key, windowMs, rule, limit }
+    // A window that is computed for each request may be long on purpose.
+    const { exponentialBackoff, timeWindow } = this.settings
+    const hasNoBans = exponentialBackoff !== true && timeWindow === windowMs
+    const counter = { cluster, exact, name, key, windowMs, rule, limit, hasNoBans }
     const counted = await count(counter, operation, cost)
     return { current: counted.count, ttl: counted.existed || cost > 0 ? counted.resetAfterMs : 0 }
   }
