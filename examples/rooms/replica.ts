@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { HearsayError, joinCluster } from 'hearsay'
-import { generate, load, Room, save } from './room.ts'
+import { generate, load, Room } from './room.ts'
 
 type Route = (request: IncomingMessage, response: ServerResponse, url: URL) => unknown
 
@@ -14,7 +14,6 @@ const news = cluster.topic<'room' | 'answer'>('news')
 const answers = cluster.streams<string>('answers', { keepMs: 600_000 })
 const rooms = cluster.objects('room', {
   open: async () => new Room(await load(), name, () => news.publish('room')),
-  close: save,
 })
 const lobby = rooms.get('lobby')
 

@@ -8,7 +8,7 @@ const FILE = join(DATA, 'lobby.json')
 const MOST_MESSAGES = 1_000
 
 export class Room {
-  private readonly messages: string[]
+  private messages: string[]
   private readonly home: string
   private readonly changed: () => unknown
 
@@ -18,8 +18,10 @@ export class Room {
     this.changed = changed
   }
 
-  say(text: string): void {
-    if (this.messages.push(text) > MOST_MESSAGES) this.messages.shift()
+  async say(text: string): Promise<void> {
+    const messages = [...this.messages, text].slice(-MOST_MESSAGES)
+    await save(messages)
+    this.messages = messages
     this.changed()
   }
 
@@ -36,8 +38,8 @@ export async function load(): Promise<string[]> {
   return JSON.parse(text) as string[]
 }
 
-export async function save(room: Room): Promise<void> {
-  await writeFile(`${FILE}.new`, JSON.stringify(room.read().messages))
+async function save(messages: string[]): Promise<void> {
+  await writeFile(`${FILE}.new`, JSON.stringify(messages))
   await rename(`${FILE}.new`, FILE)
 }
 
