@@ -31,6 +31,8 @@ type FirstUse = string | readonly [by: string, namespace: string]
  */
 const MAX_NAMESPACES = 1_000
 const RETRY_MS = 2_000
+/** bentocache records the time of a `deleteByTag` as an entry whose key has this prefix. */
+const TAG_PREFIX = '___bc:t:'
 
 class HearsayBus implements Bus {
   private id = ''
@@ -86,7 +88,7 @@ class HearsayBus implements Bus {
     const stops = [
       all.subscribeWhenPossible(
         ({ by, message }) => {
-          if (by !== this.id) listener(message as Received)
+          if (by !== this.id) listener(effectOf(message) as Received)
         },
         { missed },
       ),
@@ -130,6 +132,16 @@ class HearsayBus implements Bus {
       .set(key, key === namespace ? this.id : [this.id, namespace])
       .catch(() => undefined)
   }
+}
+
+/**
+ * Turns the message of a `deleteByTag` into one that clears its namespace. The message only says
+ * that the tag's entry has changed, and without an L2 cache the receiver cannot read that entry.
+ */
+function effectOf(message: Message): Message {
+  const { type, keys = [] } = message as { readonly type?: string; readonly keys?: string[] }
+  if (type !== 'set' || !keys.some((key) => String(key).startsWith(TAG_PREFIX))) return message
+  return { ...(message as object), type: 'clear', keys: [] } as Message
 }
 
 function namespaceOf(key: string, use: FirstUse | undefined): string {

@@ -55,6 +55,19 @@ describe('cacheable', () => {
     },
   )
 
+  it.each([
+    ['clear', (cache) => cache.clear()],
+    ['invalidateTag', (cache) => cache.tags.invalidateTag('prices')],
+  ])('does not store a value that a later %s has overtaken', { tags: 'slow' }, async (_, sweep) => {
+    const { all, overtake } = await start()
+    const caches = all.map(({ cluster }) => inStep(new Cacheable({ tags: true }), { cluster }))
+    await overtake(
+      () => caches[0].set('price', 1, { tags: ['prices'] }),
+      () => sweep(caches[1]),
+    )
+    expect(await caches[2].get('price')).toBeUndefined()
+  })
+
   it('drops a change without a valid timestamp', async () => {
     const { world, all, run } = await start()
     const cache = open(all[1])

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { BentoCache, bentostore } from 'bentocache'
 import { fileDriver } from 'bentocache/drivers/file'
 import { memoryDriver } from 'bentocache/drivers/memory'
-import { Cacheable } from 'cacheable'
+import { Cacheable, Keyv } from 'cacheable'
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { hearsayBusDriver } from '../../src/adapters/bentocache.ts'
 import { inStep } from '../../src/adapters/cacheable.ts'
@@ -57,6 +57,21 @@ describe('bentocache', () => {
     price = 4
     await one.set({ key: 'price', value: 4 })
     await expect.poll(() => read(one, other)).toEqual([4, 4])
+  })
+
+  it.each(['the root', 'a namespace'])('deletes by tag in every process, in %s', async (place) => {
+    const caches = [make(), make()].map((each) =>
+      place === 'the root' ? each : each.namespace('n'),
+    )
+    const options = { key: 'price', factory: () => price, tags: ['prices'], skipBusNotify: true }
+    const readTagged = () => Promise.all(caches.map((each) => each.getOrSet(options)))
+    // The first message about a namespace clears it anyway.
+    for (const round of [2, 3]) {
+      await readTagged()
+      price = round
+      await caches[0].deleteByTag({ tags: ['prices'] })
+      await expect.poll(readTagged).toEqual([round, round])
+    }
   })
 
   it('clears its in-memory cache when it may have missed a message', async () => {
@@ -122,6 +137,45 @@ describe('cacheable', () => {
     await cache.set('price', 1)
     miss('cacheable')
     await expect.poll(() => values(cache)).toEqual([undefined])
+  })
+
+  it('clears every cache with the same namespace', async () => {
+    const [one, other, stranger] = [make('shop'), make('shop'), make('other')]
+    await stranger.set('price', 9)
+    await one.set('price', 1)
+    await expect.poll(() => values(other)).toEqual([1])
+    await other.clear()
+    await expect.poll(() => values(one, other, stranger)).toEqual([undefined, undefined, 9])
+  })
+
+  it.each([
+    ['set', 'invalidateTag', 0, false],
+    ['set', 'invalidateTag', 1, false],
+    ['set', 'invalidateTag', 1, true],
+    ['setMany', 'invalidateTags', 1, false],
+  ])(
+    'after %s, drops only the tagged values everywhere at %s in process %i (nonBlocking: %s)',
+    async (set, invalidate, index, nonBlocking) => {
+      const caches = [0, 1].map(() => inStep(new Cacheable({ tags: true, nonBlocking })))
+      const items = ['price', 'stock'].map((key) => ({ key, value: 1, tags: [`${key}s`] }))
+      if (set === 'setMany') await caches[0].setMany(items)
+      else for (const { key, value, tags } of items) await caches[0].set(key, value, { tags })
+      await expect.poll(() => caches[1].getMany(['price', 'stock'])).toEqual([1, 1])
+      await caches[index].tags[invalidate](set === 'set' ? 'prices' : ['prices'])
+      // Reading a stale key would delete it everywhere, and so hide a missing invalidation.
+      await expect.poll(() => caches[1 - index].tags.isKeyStale('price')).toBe(true)
+      expect(await caches[1 - index].getMany(['price', 'stock'])).toEqual([undefined, 1])
+    },
+  )
+
+  it.each([
+    ['delete', 'price'],
+    ['deleteMany', ['price']],
+  ])('passes on %s of a key that only other processes have', async (method, keys) => {
+    const [one, other] = [0, 1].map(() => inStep(new Cacheable({ primary: new Keyv() })))
+    await other.primary.set('price', 1)
+    expect(await one[method](keys)).toBe(false)
+    await expect.poll(() => values(other)).toEqual([undefined])
   })
 
   it('deletes the old value in other processes when the new one is too large to send', async () => {
