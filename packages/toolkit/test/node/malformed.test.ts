@@ -153,7 +153,7 @@ it("an adapter's channel counts and drops malformed messages", async () => {
   const heard = []
   to.subscribe((message) => heard.push(message))
   await world.advance(1_000)
-  for (const message of [null, 7, { left: 0 }, { key: 'a' }]) void from.send(message)
+  for (const message of [null, 7, 'text', { key: 'a' }]) void from.send(message)
   await world.advance(1_000)
   expect([heard, all[1].node.malformed, all[1].warnings]).toEqual([[{ key: 'a' }], 3, []])
 })
