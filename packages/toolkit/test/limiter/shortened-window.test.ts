@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { HearsayThrottlerStorage } from '../../src/adapters/nestjs/throttler-storage.ts'
 import { ExpressStore, FastifyStore } from '../../src/adapters/rate-limit.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 
@@ -77,4 +78,21 @@ describe('after the window of a rate limit store is shortened,', () => {
     await world.advance(SHORT_MS + 100)
     expect(await each(hit)).toEqual(keys.map(() => expected))
   })
+})
+
+it.each([
+  ['ends a default block in time', (ttlMs) => ttlMs, false],
+  ['forgets the hits in time', () => 0, false],
+  ['keeps a longer ban', (ttlMs) => 2 * ttlMs, true],
+])("after its ttl is shortened, NestJS's throttler %s", async (_, blockMsOf, isStillBlocked) => {
+  const { world, all, each } = await start(1)
+  const storage = new HearsayThrottlerStorage({ cluster: all[0].cluster })
+  await storage.onModuleInit()
+  const hit = (ttlMs) =>
+    each(async (key) => (await storage.increment(key, ttlMs, 1, blockMsOf(ttlMs), 'api')).isBlocked)
+  await hit(LONG_MS)
+  await hit(LONG_MS)
+  expect(await hit(SHORT_MS)).toEqual(keys.map(() => true))
+  await world.advance(3 * SHORT_MS)
+  expect(await hit(SHORT_MS)).toEqual(keys.map(() => isStillBlocked))
 })

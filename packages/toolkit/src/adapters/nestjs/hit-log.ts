@@ -117,6 +117,7 @@ export class HitLog {
     const { key, ttlMs, limit, blockMs, reserve } = hit
     const now = this.clock.now()
     const entry = this.current(now, key)
+    shorten(entry, now, hit)
     const { hits } = entry
     entry.limit = limit
     entry.version++
@@ -249,6 +250,20 @@ export class HitLog {
     entry.endsAt = Math.max(entry.resetsAt, entry.blockedUntil ?? now, entry.hits.at(-1) ?? now)
     this.entries.set(now, key, entry, HIT_BYTES * Math.max(0, entry.hits.length - FEW_HITS))
   }
+}
+
+/**
+ * Cuts down what a throttler with a longer ttl has recorded before a deploy. A block is cut only if
+ * it lasts one ttl, as it does by default, because the application may compute longer bans.
+ */
+function shorten(entry: Entry, now: number, { ttlMs, blockMs }: Hit): void {
+  const { hits, blockedUntil } = entry
+  const latest = now + ttlMs
+  entry.resetsAt = Math.min(entry.resetsAt, latest)
+  if (blockedUntil !== undefined && blockMs === ttlMs)
+    entry.blockedUntil = Math.min(blockedUntil, latest)
+  // Reserved hits last a little longer than the ttl.
+  if ((hits.at(-1) ?? now) > latest + ttlMs) entry.hits = hits.map((each) => Math.min(each, latest))
 }
 
 function lastsUntil({ blockedUntil, hits, resetsAt }: Entry): number {
