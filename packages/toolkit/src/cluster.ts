@@ -1,6 +1,7 @@
 import { calls } from './common/calls.generated.ts'
 import { checkName, checkOptionsOf } from './common/checks.ts'
 import { checkEvent, type ListenerOptions, listen, type Stop } from './common/emitter.ts'
+import { ownCopy } from './common/size.ts'
 import { channels, trace } from './common/tracing.ts'
 import { Inspector } from './diagnostics/inspector.ts'
 import type { OverviewOptions } from './diagnostics/overview.ts'
@@ -214,7 +215,7 @@ export class Cluster implements AsyncDisposable {
    * @throws HearsayError ERR_NAME, ERR_CONFIG
    */
   claim(key: string, options: ClaimOptions): Promise<boolean> {
-    const claim = (): Promise<boolean> => this.node.use(Leasing).claims.claim(key, options)
+    const claim = (): Promise<boolean> => this.node.use(Leasing).claims.claim(ownCopy(key), options)
     if (!channels.claim.hasSubscribers) return claim()
     return trace(channels.claim, { member: this.self.name, name: key }, claim, true)
   }
@@ -229,7 +230,7 @@ export class Cluster implements AsyncDisposable {
    * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_OVERLOAD, ERR_CLOSED
    */
   singleton(name: string, run: Run): StopSingleton {
-    return this.node.use(Leasing).singletons.add(name, run)
+    return this.node.use(Leasing).singletons.add(ownCopy(name), run)
   }
 
   /**
@@ -254,7 +255,7 @@ export class Cluster implements AsyncDisposable {
   ): Promise<Awaited<Result> | undefined>
   lock(name: string, work: (lease: Lease) => unknown, options?: LockOptions): Promise<unknown> {
     const lock = (): Promise<unknown> =>
-      this.node.lateCalls.paced(this.node.use(Leasing).locks.lock(name, work, options))
+      this.node.lateCalls.paced(this.node.use(Leasing).locks.lock(ownCopy(name), work, options))
     if (!channels.lock.hasSubscribers) return lock()
     return trace(channels.lock, { member: this.self.name, name }, lock)
   }
@@ -287,7 +288,7 @@ export class Cluster implements AsyncDisposable {
   presence<Meta = unknown>(name: string, options: PresenceOptions = {}): Presence<Meta> {
     checkName(name)
     checkOptionsOf('presence', options, 'graceMs', 'onDemand')
-    return this.node.use(Presences).get(name, options)
+    return this.node.use(Presences).get(ownCopy(name), options)
   }
 
   /**

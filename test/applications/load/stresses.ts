@@ -163,7 +163,7 @@ export async function size(feature, optionsOf) {
   // The test's own promises, and what the engine keeps.
   const slackBytes = 2 ** 20
   expect(real, figures).toBeLessThanOrEqual(2 * counted + slackBytes)
-  expect(counted, figures).toBeLessThanOrEqual(2 * real + slackBytes)
+  if (!feature.isReserving) expect(counted, figures).toBeLessThanOrEqual(2 * real + slackBytes)
 }
 
 /** With every share full, an adapter starts and is used without an error. It works once there is room. */

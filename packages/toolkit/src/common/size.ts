@@ -21,6 +21,14 @@ export function sizeOf(value: unknown): number {
   return bytes
 }
 
+/**
+ * Copies a name that hearsay keeps. V8 stores a part of a string as a view, so an id that was cut
+ * out of a request would keep the whole request in memory, without being counted.
+ */
+export function ownCopy(name: string): string {
+  return typeof name === 'string' ? ` ${name}`.slice(1) : name
+}
+
 function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null
 }

@@ -4,6 +4,7 @@ import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { keyOf } from '../common/ids.ts'
+import { ownCopy } from '../common/size.ts'
 import { channels, encodeHeaders, trace } from '../common/tracing.ts'
 import type { Lease } from '../leases/store/lease-store.ts'
 import type { Member } from '../node/members/membership.ts'
@@ -182,7 +183,7 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
 
   private identify(id: string): ObjectId {
     const { name, defines } = this
-    return { name, id, key: keyOf(name, id), defines }
+    return { name, id: ownCopy(id), key: keyOf(name, id), defines }
   }
 
   private call(object: ObjectId, method: string, given: unknown[]): Promise<unknown> {

@@ -30,6 +30,8 @@ const isChanged = tuple(text, either(isChange, oneOf(null)))
  * changes in every presence.
  */
 const EVERY = ''
+/** The memory for one room or copy, without its keys. */
+const STATE_BYTES = 3_000
 const RETRY_MS = 1_000
 /** The longest time that `ready` waits for a process that is stuck or unreachable. */
 const READY_MS = 2_000
@@ -80,6 +82,7 @@ export class OnDemand {
     this.node = node
     this.host = host
     this.synced = new Condition(node.clock)
+    node.memory.shares.members.track(() => STATE_BYTES * (this.rooms.size + this.copies.size))
     node.state.watch(ROOM, number, (member, id, value) => {
       if (member !== node.self.name) this.announced(id.slice(ROOM.length), member, value)
     })

@@ -2,7 +2,7 @@ import { copyValue, share } from '../codec/values.ts'
 import { checkTracked } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { Named } from '../common/named.ts'
-import { sizeOf } from '../common/size.ts'
+import { ownCopy, sizeOf } from '../common/size.ts'
 import type { Feature } from '../node/feature.ts'
 import { TaskQueue } from '../node/load/slices.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -101,7 +101,7 @@ export class Presences implements Feature {
   private checked(name: string, key: string, meta: unknown, former?: Tracked): Tracked {
     checkTracked(key, meta)
     this.node.checkOpen('no key can be tracked')
-    const value = [name, key, share(copyValue(meta))] as const
+    const value = [name, ownCopy(key), share(copyValue(meta))] as const
     const needsRoom = former === undefined || sizeOf(value) > sizeOf(former)
     if (!needsRoom || this.hasRoom(name, OWN_WEIGHT)) return value
     throw new HearsayError(

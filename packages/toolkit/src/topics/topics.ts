@@ -2,6 +2,7 @@ import type { GapReason } from '@hearsay/memberlist/links'
 import { share } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
 import { Named } from '../common/named.ts'
+import { ownCopy } from '../common/size.ts'
 import { WarningInterval } from '../common/warning-interval.ts'
 import type { Feature } from '../node/feature.ts'
 import type { Subscription } from '../node/messages/inbox.ts'
@@ -61,8 +62,8 @@ export class Topics implements Feature {
   get<Data>(name: string): Topic<Data> {
     const known = this.byName.get(name)
     if (known !== undefined) return known as Topic<Data>
-    const topic = new Topic<unknown>(name, this.host)
-    this.byName.keep(name, topic)
+    const topic = new Topic<unknown>(ownCopy(name), this.host)
+    this.byName.keep(topic.name, topic)
     return topic as Topic<Data>
   }
 

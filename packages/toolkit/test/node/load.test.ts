@@ -40,7 +40,8 @@ describe('the memory budget', () => {
     const [{ cluster }] = all
     const [codes, stop] = [[], new AbortController()]
     const calls: Promise<unknown>[] = []
-    void cluster.lock('slow', () => new Promise(() => undefined))
+    let release
+    void cluster.lock('slow', () => new Promise((resolve) => (release = resolve)))
     await world.advance(100)
     while (!codesOf(all[0]).includes('memory-pressure')) {
       const call = cluster.lock('slow', () => undefined, { signal: stop.signal })
@@ -55,6 +56,7 @@ describe('the memory budget', () => {
     await expect(more.at(-1)).rejects.toMatchObject({ code: 'ERR_OVERLOAD' })
     stop.abort()
     await world.during(Promise.allSettled([...calls, ...more]))
+    release()
     await world.advance(6_000)
     expect([codesOf(all[0]), cluster.stats().memory.shares.calls.bytes]).toEqual([[], 0])
   })

@@ -58,6 +58,8 @@ interface Turn {
  * library. Only the lock's first waiting call is charged for it.
  */
 const REQUEST_BYTES = 4_096
+/** The estimated memory of a held lock, with its signal. */
+const HELD_BYTES = 2_048
 
 /**
  * Implements `lock`: waits for the lease, runs the application's work under it, and releases it.
@@ -89,6 +91,7 @@ export class Locks implements Feature {
     this.joining = joining
     this.order = order
     this.budget = new WaitBudget(node)
+    node.memory.shares.calls.track(() => HELD_BYTES * this.counts.held)
     node.leaving.work.onRestricted = () => this.holdBackNewWork()
     this.host = {
       clock: node.clock,
