@@ -190,11 +190,18 @@ export class StreamClient {
         if (found !== undefined) return found
         if (listed() !== undefined) continue
         this.check(wanted)
-        if (silent === undefined) return undefined
-        throw new HearsayError(
-          'ERR_MEMBER_GONE',
-          `The stream ${label} was at ${silent}, which is gone.`,
-        )
+        if (silent !== undefined) {
+          const text = `The stream ${label} was at ${silent}, which is gone.`
+          throw new HearsayError('ERR_MEMBER_GONE', text)
+        }
+        const unheard = this.unheardPeer()
+        if (unheard === undefined) return undefined
+        if (clock.now() >= deadline) {
+          const text = `The stream ${label} may be at ${unheard}, which does not answer.`
+          throw new HearsayError('ERR_TIMEOUT', text)
+        }
+        await sleep(clock, RETRY_MS)
+        continue
       }
       const { member, generation } = holder
       const timeoutMs = Math.min(POLL_MS, deadline - clock.now())
@@ -214,6 +221,13 @@ export class StreamClient {
         await sleep(clock, RETRY_MS)
       }
     }
+  }
+
+  /** While this process is joining, returns a peer whose list of streams has not arrived yet. */
+  private unheardPeer(): string | undefined {
+    const { isStarted, phase, membership, state } = this.node
+    if (!isStarted || phase !== 'joining') return undefined
+    return membership.peers.find(({ name }) => state.instanceOf(name) === undefined)?.name
   }
 
   /**

@@ -416,3 +416,20 @@ describe('the chunks of a stream', () => {
     expect((await readAll(all[1], 'chat')).data).toEqual(chunks)
   })
 })
+
+it.each([
+  [9_000, 'found'],
+  [60_000, 'ERR_TIMEOUT'],
+])(
+  'a joining process does not report a stream as missing while its producer is blocked for %i ms',
+  { tags: 'slow' },
+  async (blockMs, expected) => {
+    const { world, all } = await deploy(1)
+    await world.during(answers(all[0]).start('chat', () => [1]))
+    all[0].block(blockMs)
+    const newcomer = await world.join()
+    const reading = answers(newcomer).read('chat')
+    const outcome = reading.then((stream) => stream && 'found').catch(({ code }) => code)
+    expect(await world.during(outcome)).toBe(expected)
+  },
+)
