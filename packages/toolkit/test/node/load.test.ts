@@ -40,7 +40,7 @@ describe('the memory budget', () => {
     const [{ cluster }] = all
     const [codes, stop] = [[], new AbortController()]
     const calls: Promise<unknown>[] = []
-    let release
+    let release: ((value?: unknown) => void) | undefined
     void cluster.lock('slow', () => new Promise((resolve) => (release = resolve)))
     await world.advance(100)
     while (!codesOf(all[0]).includes('memory-pressure')) {
