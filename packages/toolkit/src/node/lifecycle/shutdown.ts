@@ -169,10 +169,13 @@ export class Shutdown {
     this.node.checkOpen('it cannot shut down on a signal')
     this.plans.push(plan)
     for (const target of targets) {
-      this.servers.add(isServer(target) ? target : target.server)
-      // Close the framework application in `afterLeave`. Its plugins close their connection pools,
-      // which jobs and objects may need until the process has left.
-      if (!isServer(target)) this.plans.push({ afterLeave: () => target.close() })
+      if (isServer(target)) this.servers.add(target)
+      else {
+        this.servers.addApplication(target)
+        // Close the framework application in `afterLeave`. Its plugins close their connection
+        // pools, which jobs and objects may need until the process has left.
+        this.plans.push({ afterLeave: () => target.close() })
+      }
     }
     this.planned.emit()
   }

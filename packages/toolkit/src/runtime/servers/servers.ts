@@ -2,6 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server as HttpServer, IncomingMessage, ServerResponse } from 'node:http'
 import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Session } from 'node:http2'
 import { Server, type Socket } from 'node:net'
+import { isDeepStrictEqual } from 'node:util'
 import { Connections } from './connections.ts'
 
 export type { Server }
@@ -43,10 +44,18 @@ export function isServer(given: unknown): given is Server {
   return methods.every((name) => typeof Reflect.get(Object(given), name) === 'function')
 }
 
+/** A framework's application, such as Fastify. */
+interface Application {
+  readonly server: Server
+  /** The addresses of all its servers. */
+  addresses?(): readonly unknown[]
+}
+
 /** The application's servers of node:net, tls, http, https and http2. */
 export class Servers {
   readonly connections = new Connections()
   private readonly all = new Set<Server>()
+  private readonly applications = new Set<Application>()
   private readonly sessions = new Set<ServerHttp2Session>()
   private isClosed = false
   private stopRequests: (() => void) | undefined
@@ -61,7 +70,7 @@ export class Servers {
     const { connections } = this
     // Also watch the diagnostics channel for requests. A request with `Expect: 100-continue` may go
     // to a `checkContinue` listener, and the server then emits no `request` event.
-    this.stopRequests ??= watchRequests(connections, (each) => this.all.has(each as Server))
+    this.stopRequests ??= watchRequests(connections, (each) => this.isWatched(each as Server))
     const isTls = 'setSecureContext' in server
     const isHttp2 = 'updateSettings' in server
     server.prependListener('connection', (socket: Socket) => {
@@ -83,6 +92,11 @@ export class Servers {
       } else
         connections.addHttp2Request(request as Http2ServerRequest, response as Http2ServerResponse)
     })
+  }
+
+  addApplication(application: Application): void {
+    this.applications.add(application)
+    this.add(application.server)
   }
 
   stopWatching(): void {
@@ -115,6 +129,20 @@ export class Servers {
   endConnections(): void {
     for (const server of this.all) (server as Partial<HttpServer>).closeIdleConnections?.()
     this.connections.end()
+  }
+
+  /**
+   * Fastify opens a server for each address of `localhost`, which is its default host, and exposes
+   * only the first. So we add a further server at its first request, if an application lists its
+   * address.
+   */
+  private isWatched(server: Server): boolean {
+    if (this.all.has(server)) return true
+    const isListed = [...this.applications]
+      .flatMap((each) => (typeof each.addresses === 'function' ? each.addresses() : []))
+      .some((address) => isDeepStrictEqual(address, server.address()))
+    if (isListed) this.add(server)
+    return isListed
   }
 
   private addSession(session: ServerHttp2Session): void {
