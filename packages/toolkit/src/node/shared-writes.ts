@@ -1,8 +1,8 @@
+import { announceFor014 } from '../common/announcements.ts'
 import { anything } from '../common/shapes.ts'
 import { Condition, nextTurn, within } from '../common/timing.ts'
 import { WarningInterval } from '../common/warning-interval.ts'
 import { listNames } from './health.ts'
-import { announceFor014 } from './members/announcements.ts'
 import type { ClusterNode } from './node.ts'
 
 /** Tracks whether this process's writes to replicated data have reached the other members. */

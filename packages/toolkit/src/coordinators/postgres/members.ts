@@ -1,12 +1,7 @@
+import { INSTANCE_SUFFIX_FOR_0_14 } from '../../common/announcements.ts'
 import { LISTED_MS, MAX_EXPIRED, type MemberRow, type MemberTable } from '../database/discovery.ts'
 import type { Database, Statement } from './database.ts'
 import { HAS_FENCES, MAY_SEE_LOCKS } from './idle-fences.ts'
-
-/**
- * The suffix of every instance id in the member table. If a row lacks it, 0.14 shortens the idle
- * timeout of its fenced transactions.
- */
-const ENDS_FENCES = '+fences'
 
 const lookupSql = (schema: string): string => `
   WITH registered AS (
@@ -37,7 +32,7 @@ export class PostgresMembers implements MemberTable {
   }
 
   async register(instance: string, own: string, signal: AbortSignal): Promise<MemberRow[]> {
-    const values = [this.app, instance + ENDS_FENCES, own]
+    const values = [this.app, instance + INSTANCE_SUFFIX_FOR_0_14, own]
     const statement: Statement = (schema) => ({ text: lookupSql(schema), values })
     // On the first lookup, run the statement twice. It reads the other rows before our own is
     // committed, so two processes that start together could otherwise miss each other.
@@ -80,7 +75,7 @@ export class PostgresMembers implements MemberTable {
     this.isRegistered = false
     const statement: Statement = (schema) => ({
       text: `DELETE FROM ${schema}.hearsay_members WHERE app = $1 AND instance = $2`,
-      values: [this.app, instance + ENDS_FENCES],
+      values: [this.app, instance + INSTANCE_SUFFIX_FOR_0_14],
     })
     return this.database.query(statement, signal, true)
   }

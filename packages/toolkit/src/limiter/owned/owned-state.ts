@@ -1,7 +1,7 @@
+import { announceFor014 } from '../../common/announcements.ts'
 import { every, nextTurn, sleep, within } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
-import { announceFor014 } from '../../node/members/announcements.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'

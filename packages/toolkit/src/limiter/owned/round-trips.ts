@@ -11,9 +11,7 @@ const SAMPLES = 5
  * should have to wait for it.
  */
 const LONGEST_MS = 1_000
-/**
- * A request for measuring the round trip. Every release answers it immediately with "no handler".
- */
+/** A request for measuring the round trip. A peer answers it immediately with "no handler". */
 const PROBE = {
   handler: '',
   key: undefined,
