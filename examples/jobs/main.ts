@@ -63,7 +63,8 @@ await watchClock('One of them runs the clock')
 await stop(workers)
 
 // No process listens at this address, so each worker is alone, as in a network partition.
-const alone = { HEARSAY_JOIN: '127.0.0.1:1', HEARSAY_BOOTSTRAP_TIMEOUT_MS: '1000' }
+// `minimum: 1` lets each side of a partition go on.
+const alone = { HEARSAY_JOIN: '127.0.0.1:1', HEARSAY_MINIMUM: '1' }
 const halves = ['left', 'right'].map((name) => startWorker(name, alone))
 ticks = new Map()
 while (ticks.size < 2) await pause(50)

@@ -130,6 +130,10 @@ const untimed = [
   check('manual', 'migration-table', migration),
   check('guarantees', 'deployments', () => deployments(fixedSeeds)),
   check('guarantees', 'deployments-coordinator', () => deployments(fixedSeeds, '--coordinator')),
+  check('guarantees', 'deployments-mixed', () => deployments(fixedSeeds, '--last-release')),
+  check('guarantees', 'deployments-mixed-coordinator', () =>
+    deployments(fixedSeeds, '--last-release', '--coordinator'),
+  ),
   check('guarantees', 'store-faults', () => storeFaults('--seeds=200')),
   check('guarantees', 'store-lines', () => storeFaults('--seeds=12', '--slow-lines')),
   check('manual', 'simulator-outputs', simulatorOutputs),

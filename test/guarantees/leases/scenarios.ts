@@ -1,6 +1,6 @@
 import { cut, cutPair, restart, type Scenario, stall } from './search.ts'
 
-export const scenarios: readonly Scenario[] = [
+const written: readonly Scenario[] = [
   { name: 'two processes start', size: 2, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
   { name: 'three processes start', size: 3, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
   {
@@ -60,6 +60,15 @@ export const scenarios: readonly Scenario[] = [
     endMs: 18_000,
   },
   {
+    name: 'the leader of three is split off, by default',
+    size: 3,
+    events: { 1000: (world) => cut(world, [world.processes[0]], 18_000, true) },
+    callers: [0, 2],
+    locksAt: 2_000,
+    claimsAt: [1_000, 9_000],
+    endMs: 17_000,
+  },
+  {
     name: 'the leader of four processes leaves',
     size: 4,
     minimum: 1,
@@ -94,4 +103,12 @@ export const scenarios: readonly Scenario[] = [
     claimsAt: [500, 1_250],
     endMs: 3_000,
   },
+]
+
+/** Each scenario with `minimum: 1`, which leans on the other safeguards alone, also runs without it. */
+export const scenarios: readonly Scenario[] = [
+  ...written,
+  ...written.flatMap(({ name, minimum, ...rest }) =>
+    minimum === 1 ? { ...rest, name: `${name}, by default` } : [],
+  ),
 ]

@@ -5,7 +5,8 @@ import { type Packet, type Process, TICK_MS, World } from './world.ts'
 export interface Scenario {
   readonly name: string
   readonly size: number
-  readonly minimum: number
+  /** Default: a side has to outnumber the silent processes. */
+  readonly minimum?: number
   /** Trouble that every schedule of this scenario has. */
   readonly events?: Readonly<Record<number, (world: World) => void>>
   /** The first holds the lock from the start, and the second waits for it. Default: the last two. */

@@ -7,13 +7,17 @@ import type {
   Ticket,
 } from '../../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
 import { Machine } from '../../../packages/toolkit/src/leases/peers/machine/machine.ts'
-import type { Message } from '../../../packages/toolkit/src/leases/peers/machine/messages.ts'
+import type {
+  Message,
+  SideReport,
+} from '../../../packages/toolkit/src/leases/peers/machine/messages.ts'
 import { SAFE_SHARE } from '../../../packages/toolkit/src/leases/store/lease-store.ts'
 
 export const TICK_MS = 250
 const LEASE_MS = 6_000
 const STUCK_MS = 2_000
 const OVERDUE_MS = 1_000
+const SUSPECTED_MS = 2_000
 const FAILED_MS = 6_000
 
 export interface Packet {
@@ -27,6 +31,7 @@ export interface Packet {
 export class Process implements Host {
   readonly self: string
   readonly leaseMs = LEASE_MS
+  readonly keepsMajority: boolean
   readonly machine: Machine
   stalledSince = 0
   stalledUntil = 0
@@ -38,6 +43,7 @@ export class Process implements Host {
   hasLeft = false
   announcement: History | undefined
   merged: number | undefined
+  report: SideReport | undefined
   ticket: Ticket | undefined
   /** The deadline that the work under the lock goes by. */
   holdsUntil = Number.NEGATIVE_INFINITY
@@ -49,6 +55,7 @@ export class Process implements Host {
   constructor(world: World, self: string) {
     this.world = world
     this.self = self
+    this.keepsMajority = world.keepsMajority
     this.machine = new Machine(this)
   }
 
@@ -63,11 +70,33 @@ export class Process implements Host {
   hasClaims = (id: string): boolean => this.world.find(id).machine.log.size > 0
   minimum = (): number => this.world.minimum
 
+  hasGivenUpJoining = (): boolean => false
+  unanswered = () => ({ addresses: [], isComplete: true })
+
+  isSuspected(id: string): boolean {
+    return this.world.time >= this.world.splitSince(this, this.world.find(id)) + SUSPECTED_MS
+  }
+
+  announceSide(report: SideReport): void {
+    this.report = report
+  }
+
+  reportOf(id: string): SideReport | undefined {
+    const other = this.world.find(id)
+    return this.world.cutSince(this, other) <= this.world.time ? undefined : other.report
+  }
+
   peers(): Peer[] {
     return this.world.processes
       .filter((each) => !this.failed.has(each))
       .toSorted((one, other) => Number(this.seemsCrashed(one)) - Number(this.seemsCrashed(other)))
-      .map(({ self, isLeaving }) => ({ id: self, host: self, isReady: true, isLeaving }))
+      .map(({ self, isLeaving }) => ({
+        id: self,
+        host: self,
+        address: self,
+        isReady: true,
+        isLeaving,
+      }))
   }
 
   statusOf(id: string): Status {
@@ -132,6 +161,8 @@ export class Process implements Host {
   tick(): void {
     const { world, machine, ticket } = this
     for (const other of world.processes) {
+      const seesEnd = world.cutSince(this, other) > world.time && other.crashedAt <= world.time
+      if (seesEnd && !this.failed.has(other)) machine.majority.end(other.self)
       if (!other.hasLeft && !this.hasFailed(other)) this.failed.delete(other)
       else if (!this.failed.has(other)) {
         this.failed.add(other)
@@ -209,6 +240,7 @@ interface Cut {
 
 export class World {
   readonly minimum: number
+  readonly keepsMajority: boolean
   readonly processes: Process[] = []
   readonly packets: Packet[] = []
   readonly cuts: Cut[] = []
@@ -219,12 +251,15 @@ export class World {
   warnings = 0
   /** When the last fault so far ends. */
   troubledUntil = 0
+  private readonly size: number
   private readonly winners: Process[] = []
   private token = 0
   private wereAllLost = false
 
-  constructor(size: number, minimum: number) {
-    this.minimum = minimum
+  constructor(size: number, minimum: number | undefined) {
+    this.minimum = minimum ?? 1
+    this.keepsMajority = minimum === undefined
+    this.size = size
     while (this.processes.length < size) this.start()
   }
 
@@ -332,6 +367,8 @@ export class World {
   }
 
   private get isSplit(): boolean {
+    // By default, a split excuses nothing, unless a new process has made its smaller side a majority.
+    if (this.keepsMajority && this.processes.length === this.size) return false
     return !this.isHealed && this.cuts.some(({ isSplit }) => isSplit)
   }
 

@@ -18,9 +18,9 @@ await tasksNamed('')
 
 type Claim = (process: VirtualProcess, number: number) => Promise<boolean>
 
-/** A job has one winner where that is promised, and no job that was won can be won afterwards. */
+/** A job has one winner, and no job that was won can be won afterwards. */
 async function claims(scene: Scene, claim: Claim): Promise<Use> {
-  const { all, isOnce, fail } = scene
+  const { all, fail } = scene
   const won = new Set<number>()
   const stepsAt = perProcess(all, () => ({ count: 0 }))
   const contend = async (number: number): Promise<number> =>
@@ -31,7 +31,7 @@ async function claims(scene: Scene, claim: Claim): Promise<Use> {
     step: async (process) => {
       const number = Math.ceil(++stepsAt(process).count / 4)
       if (!(await claim(process, number))) return
-      if (isOnce && won.has(number)) fail(`job ${number} was won twice`)
+      if (won.has(number)) fail(`job ${number} was won twice`)
       won.add(number)
     },
     probe: async () => {
@@ -71,9 +71,9 @@ class Holders {
 
   /** Returns the function that records the end of the work. */
   add(process: VirtualProcess, signal: AbortSignal): () => void {
-    const { isOnce, fail } = this.scene
+    const { fail } = this.scene
     const { working } = this
-    if (isOnce && working.length > 0) fail(`${process.name} begins beside ${working.join()}`)
+    if (working.length > 0) fail(`${process.name} begins beside ${working.join()}`)
     this.signals.set(signal, process)
     return () => void this.signals.delete(signal)
   }

@@ -38,9 +38,9 @@ function members(scene: Scene): Use {
 }
 
 /** After a recovery from lost acceptors, the manual has `claims-incomplete` last for 30 s. */
-function health({ all, isOnce }: Scene): Use {
+function health({ all, mayRecover }: Scene): Use {
   const reasonsAt = ({ cluster }: Scene['victim']) =>
-    cluster.health().reasons.filter(({ code }) => isOnce || code !== 'claims-incomplete')
+    cluster.health().reasons.filter(({ code }) => !mayRecover || code !== 'claims-incomplete')
   return { unsettled: () => differing(all, 'the reasons', reasonsAt, []) }
 }
 

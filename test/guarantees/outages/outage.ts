@@ -10,8 +10,8 @@ const RECOVERY_MS = 20_000
 /** A limiter rechecks its cached refusals for 10 s after a link has opened, which hides faults. */
 const SETTLED_MS = 12_000
 const STEP_MS = 500
-/** Without a coordinator or `minimum`, an outage of this length can have a holder on each side. */
-const SPLIT_MS = 5_000
+/** Without a coordinator or `minimum`, an outage of this length can lead to a recovery. */
+const LOST_MS = 5_000
 
 type TakeAway = (world: Deployment, victim: VirtualProcess, durationMs: number) => void
 
@@ -112,14 +112,14 @@ export async function runOutage(outage: Outage, uses: Uses): Promise<Outcome> {
   }
 
   await world.advance(SETTLED_MS)
-  const isOnce = 'coordinator' in options || 'minimum' in options || durationMs < SPLIT_MS
+  const mayRecover = !('coordinator' in options || 'minimum' in options) && durationMs >= LOST_MS
   for (const [name, use] of Object.entries(uses)) {
     const scene = {
       world,
       all,
       victim,
       others,
-      isOnce,
+      mayRecover,
       stopsClock: kind === 'suspended',
       fail: (text: string) => fail(name, text),
     }

@@ -7,8 +7,8 @@ export interface Scene {
   readonly all: readonly VirtualProcess[]
   readonly victim: VirtualProcess
   readonly others: readonly VirtualProcess[]
-  /** Whether the guarantees promise one winner and one holder during this outage. */
-  readonly isOnce: boolean
+  /** Whether this outage can lead to a recovery from lost acceptors. */
+  readonly mayRecover: boolean
   /** Whether the victim's monotonic clock stands still during this outage. */
   readonly stopsClock: boolean
   readonly fail: (text: string) => void

@@ -12,7 +12,7 @@ function singletonMoves(world: World, limitMs: number, to: readonly Replica[]): 
   )
 }
 
-function coldStart(minimum: string): Scenario {
+function coldStart(minimum?: string): Scenario {
   return async (world) => {
     const hosts = world.hosts(3)
     const all = await Promise.all(
@@ -24,6 +24,24 @@ function coldStart(minimum: string): Scenario {
     world.publish(hosts)
     assert.deepEqual((await claims).sort(), [false, false, true])
     await world.checkNoJobLost()
+  }
+}
+
+function split(variables = {}): Scenario {
+  return async (world) => {
+    await world.deploy(world.hosts(3), variables)
+    const [holder, ...others] = await world.leader()
+    const heal = world.cut(
+      holder.host,
+      others.map(({ host }) => host),
+    )
+    await singletonMoves(world, 15_000, others)
+    await world.until('the holder is alone', () =>
+      others.every(({ name }) => holder.saw('fail', name)),
+    )
+    await world.jobs(4)
+    heal()
+    await world.settle()
   }
 }
 
@@ -73,23 +91,10 @@ export const once: Record<string, Scenario> = {
     await world.jobs(40)
   },
 
-  'a split cuts the holder off': async (world) => {
-    await world.deploy(world.hosts(3), majority)
-    const [holder, ...others] = await world.leader()
-    const heal = world.cut(
-      holder.host,
-      others.map(({ host }) => host),
-    )
-    await singletonMoves(world, 15_000, others)
-    await world.until('the holder is alone', () =>
-      others.every(({ name }) => holder.saw('fail', name)),
-    )
-    await world.jobs(4)
-    heal()
-    await world.settle()
-  },
+  'a split cuts the holder off': split(),
+  'a split cuts the holder off, with a minimum': split(majority),
 
-  'three start while DNS lags': coldStart('1'),
+  'three start while DNS lags': coldStart(),
   'three start while DNS lags, with a minimum': coldStart('2'),
 
   'the holder loses power': async (world) => {

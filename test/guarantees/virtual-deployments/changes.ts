@@ -115,8 +115,14 @@ async function scaling(fleet: Fleet): Promise<void> {
 
 async function killAndRestart(fleet: Fleet, victims: readonly Replica[]): Promise<void> {
   const { draws, plan, episode } = fleet
-  fleet.kill(victims, draws.pick(['crash', 'crash', 'powerOff'] as const))
-  if (victims.length === 1 && episode.faults.length === 0 && fleet.running.length >= plan.minimum) {
+  const how = draws.pick(['crash', 'crash', 'powerOff'] as const)
+  fleet.kill(victims, how)
+  // By default, one of two cannot tell the death of the other's host from a split.
+  const waits =
+    how === 'powerOff' &&
+    fleet.running.some(({ keepsMajority, hasCoordinator }) => keepsMajority && !hasCoordinator)
+  const needed = waits ? 2 : plan.minimum
+  if (victims.length === 1 && episode.faults.length === 0 && fleet.running.length >= needed) {
     fleet.emit('failover', victims, FAILOVER_MS + fleet.extraLeaseMs)
   }
   await fleet.world.advance(draws.pick([300, 3_000, 12_000]))

@@ -163,6 +163,7 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
     },
     holderWakingAfterRecovery: {
       size: 1,
+      hasMinimumOfOne: true,
       leasesMs: [30_000],
       checkers: ['singleton', 'recovery'],
       episodes: [{ situation: 'holder blocks through a recovery', faults: [] }],
@@ -203,6 +204,20 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
     writeLostWithSide: {
       checkers: ['maps'],
       episodes: [{ situation: 'one side of a split ends', faults: [] }],
+    },
+    writeLostOnLeaving: {
+      checkers: ['maps'],
+      episodes: [{ situation: 'all holders stop without links', faults: [] }],
+    },
+    sideMadeByNewcomers: {
+      most: 5,
+      checkers: ['claimsOnce', 'singleton'],
+      episodes: [{ situation: 'newcomers join the smaller side', faults: [] }],
+    },
+    splitLooksLikeCrashes: {
+      size: 2,
+      checkers: ['claimsOnce', 'singleton'],
+      episodes: [{ situation: 'a tunnel stays down', faults: [] }],
     },
     limitOnWakingTogether: {
       size: 2,
@@ -268,7 +283,8 @@ describe('the seeds that CI runs detect a reintroduced bug in which', {
 
   it('the two sides of a partition do not compare their fencing tokens', async () => {
     vi.spyOn(Tokens.prototype, 'addForeign').mockReturnValue(false)
-    expect(await finds(/holds the singleton with/, (each) => hasOnly(each, 'isolation'))).toBe(true)
+    const isSplit = (drawn: Plan) => drawn.hasMinimumOfOne === true && hasOnly(drawn, 'isolation')
+    expect(await finds(/holds the singleton with/, isSplit)).toBe(true)
   })
 
   it('a process stays unhealthy for a minute after a lease recovery', async () => {
@@ -321,6 +337,7 @@ describe('purpose-built test plans detect a reintroduced rare bug in which', {
       situation: {
         size: 5,
         most: 5,
+        hasMinimumOfOne: true,
         roundTripMs: 10,
         checkers: ['claimsOnce'],
         episodes: oneByOne('isolation'),

@@ -9,12 +9,13 @@ import { coordinatorFaults } from './coordinator-faults.ts'
 import { faults } from './faults.ts'
 import { withHostEpisodes } from './host-episodes.ts'
 import type { Episode, Plan } from './plan.ts'
+import { withMinimumOfOne } from './variants.ts'
 import { withVerdictEpisode } from './verdict-episode.ts'
 import { withWorkerEpisode } from './worker-episode.ts'
 
 export function drawCoordinatorPlan(seed: number): Plan {
   const mixed = withWorkerEpisode(seed, withHostEpisodes(seed, drawMix(seed), true))
-  return withVerdictEpisode(seed, mixed)
+  return withMinimumOfOne(seed, withVerdictEpisode(seed, mixed))
 }
 
 /** Every plan has a coordinator. Every third begins on the peers, and a deploy switches it on. */

@@ -5,6 +5,7 @@ import { faults } from './faults.ts'
 import { withHostEpisodes } from './host-episodes.ts'
 import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
 import { stalls } from './stalls.ts'
+import { withMinimumOfOne } from './variants.ts'
 import { withVerdictEpisode } from './verdict-episode.ts'
 import { withWorkerEpisode } from './worker-episode.ts'
 
@@ -41,8 +42,8 @@ function withoutMinimum(size: number): Partial<Plan> {
 
 export function drawPlan(seed: number): Plan {
   const draws = new Generator(seed, 'plan')
-  const plan = drawMix(seed, draws)
-  if (seed % 10 === 5) return { ...plan, ...draws.pick(themes)(draws) }
+  const plan = withMinimumOfOne(seed, drawMix(seed, draws))
+  if (seed % 10 === 5) return withMinimumOfOne(seed, { ...plan, ...draws.pick(themes)(draws) })
   const mixed = withWorkerEpisode(seed, withHostEpisodes(seed, plan, plan.hasCoordinator))
   return withVerdictEpisode(seed, mixed)
 }

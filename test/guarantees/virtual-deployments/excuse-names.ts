@@ -1,6 +1,9 @@
 /** Every case in which a checker sees less than the plain promise, and lets the seed pass. */
 export const EXCUSES = {
-  holdersInSplit: 'a long split has a holder on each side',
+  sideMadeByNewcomers: 'new processes make the cut-off side of a split a majority',
+  splitLooksLikeCrashes: 'a cut of 5 s or more refuses connections, so that each side sees crashes',
+
+  holdersInSplit: 'with `minimum: 1` or the last release, a long split has a holder on each side',
   holderPaused: 'a holder is paused beyond its lease, and aborted when it wakes',
   holderWakingAfterRecovery:
     'a holder blocks through a recovery of the vote, and wakes before its long lease has run out',
@@ -8,15 +11,17 @@ export const EXCUSES = {
   removalUnrecorded:
     'a coordinator returns after an unrecorded removal, and a newcomer decides before it meets a voter',
 
-  claimInSplit: 'a claim is won on each side of a long split',
+  claimInSplit:
+    'with `minimum: 1` or the last release, a claim is won on each side of a long split',
   claimAfterRecovery: 'a claim is forgotten with a majority of the acceptors',
   claimAfterTotalLoss: 'a claim is forgotten when all processes are lost',
-  claimByLoneNewcomer: 'a newcomer goes on alone, and knows no claim of the others',
+  claimByLoneNewcomer:
+    'with `minimum` or the last release, a newcomer goes on alone without the claims',
   claimLostWithCoordinator: 'the coordinator is removed, with the claims that only it knows',
   claimGivenUp: 'nobody wins a claim, and a caller gives up with a warning',
   claimOfCrashedCaller: 'nobody is seen to win a claim, but a caller that crashed may have',
 
-  tokenInSplit: 'a token is too low after a long split',
+  tokenInSplit: 'with `minimum` or the last release, a token is too low after a long split',
   tokenAfterRecovery: 'a token is too low after a majority of the acceptors was lost',
   tokenAfterTotalLoss: 'a token is too low after all processes were lost',
   tokenOfOtherStore: 'a token is below one of the other store, and clocks are wrong',
@@ -41,6 +46,8 @@ export const EXCUSES = {
 
   writeLostWithCopies: 'all copies of a write to a map crash',
   writeLostWithSide: 'all processes on one side of a split end, with their writes',
+  writeLostOnLeaving:
+    'all holders of a map stop during a cut, and each warns that its maps are lost',
   staleReadUnderLock: 'a holder misses the last write, at a cold start or after a fault or loss',
 
   objectAfterTotalLoss: 'the state of an object ends with the last process',

@@ -143,7 +143,34 @@ export class Excuses {
     const isApart = (from: Replica, to: Replica): boolean =>
       open.separates(cut, from, to, now, replicas) || hasJoinedOtherSide(from, to)
     const isSplit = open.isLongSplit && (isApart(one, other) || isApart(other, one))
-    return isSplit ? 'holdersInSplit' : undefined
+    return isSplit ? this.forSplit(open, 'holdersInSplit') : undefined
+  }
+
+  /**
+   * The excuse for deciding on both sides of a split. The default rule allows that in only two cases.
+   * @param otherwise the excuse if some of the outage's processes lack that rule
+   */
+  private forSplit(outage: Outage, otherwise: Excuse): Excuse | undefined {
+    const present = this.fleet.replicas.filter((each) => outage.met.has(each, each))
+    if (present.some(({ keepsMajority }) => !keepsMajority)) return otherwise
+    if (outage.looksLikeCrashes) return 'splitLooksLikeCrashes'
+    // Goodbyes and crashes on its own side no longer count against a newcomer.
+    const outnumbers = (newcomer: Replica): boolean => {
+      const side = present.filter((each) => outage.isBeside(outage.cut, newcomer, each))
+      const others = outage.joined.filter(
+        (each) => !side.includes(each) && each.endedAt > newcomer.startedAt,
+      )
+      return side.length > others.length
+    }
+    const newcomers = present.filter((each) => !outage.joined.includes(each))
+    return newcomers.some(outnumbers) ? 'sideMadeByNewcomers' : undefined
+  }
+
+  private forAnySplit(matches: (outage: Outage) => boolean, otherwise: Excuse): Excuse | undefined {
+    return this.outages.all
+      .filter(matches)
+      .map((each) => this.forSplit(each, otherwise))
+      .find(Boolean)
   }
 
   /** The excuse that lets the second win a claim that the first has won. */
@@ -167,7 +194,6 @@ export class Excuses {
       outage.separates(by, knower, second.replica, second.askedAt, replicas)
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
-    if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return 'claimInSplit'
     // A paused process counts as cut off, and the others have finished the switch without it.
     const hasSleptThroughSwitch = (outage: Outage): boolean =>
       first.replica.hasCoordinator &&
@@ -176,7 +202,6 @@ export class Excuses {
       first.askedAt <= second.replica.stoppedUntil &&
       outage.stopped.has(second.replica) &&
       outage.lost.has(first.replica, second.replica)
-    if (plan.minimum === 1 && this.outages.all.some(hasSleptThroughSwitch)) return 'claimInSplit'
     // Only processes that were still joining have outlived the split, and none had the claim.
     const isNeverCopied = (outage: Outage): boolean =>
       outage.isLongSplit &&
@@ -187,21 +212,33 @@ export class Excuses {
           since > outage.from ||
           outage.survivors.every((each) => outage.cut.hasEither(knower, each)),
       )
-    if (plan.minimum === 1 && this.outages.all.some(isNeverCopied)) return 'claimInSplit'
     const isWithOneOf = (outage: Outage, newcomers: Iterable<Replica>): boolean =>
       outage.isLongSplit &&
       [...first.knownSince.keys()].some((knower) => separates(outage, outage.cut, knower)) &&
       [...newcomers].some((each) => outage.isBeside(outage.cut, each, second.replica))
     const isSplitOff = (outage: Outage): boolean => isWithOneOf(outage, outage.splitOff)
-    if (plan.minimum === 1 && this.outages.all.some(isSplitOff)) return 'claimInSplit'
-    if (this.outages.all.some((outage) => isWithOneOf(outage, this.loners)))
-      return 'claimByLoneNewcomer'
+    const splits =
+      plan.minimum > 1 ? [] : [isOnEachSide, hasSleptThroughSwitch, isNeverCopied, isSplitOff]
+    const inSplit = this.forAnySplit(
+      (outage) => splits.some((each) => each(outage)),
+      'claimInSplit',
+    )
+    if (inSplit !== undefined) return inSplit
     // The cut may end so shortly before the newcomer gives up that it does not try again.
     const isUnmet =
       this.loners.includes(second.replica) && this.clusterOf(second.replica).size === 1
     const wasCut = ({ cut }: Outage): boolean => cut.hasEither(first.replica, second.replica)
-    if (isUnmet && this.outages.all.some(wasCut)) return 'claimByLoneNewcomer'
-    if (this.isWalledOff(first, second)) return 'claimByLoneNewcomer'
+    const isByLoner = (outage: Outage): boolean =>
+      isWithOneOf(outage, this.loners) || (isUnmet && wasCut(outage))
+    const byLoner = this.forAnySplit(isByLoner, 'claimByLoneNewcomer')
+    if (byLoner !== undefined) return byLoner
+    if (this.isWalledOff(first, second))
+      return second.replica.keepsMajority ? 'sideMadeByNewcomers' : 'claimByLoneNewcomer'
+    // By default, a recovery may pass over a process that stands still, but not one that is cut off.
+    const mayPassOver = (outage: Outage, knower: Replica): boolean =>
+      knower.stall.until > outage.from ||
+      second.replica.stall.until > outage.from ||
+      this.forSplit(outage, 'claimInSplit') !== undefined
     // It has warned that it leaves without handing over, though it may not have ended yet.
     const hasGivenUp = (knower: Replica): boolean =>
       this.recoveries.some(({ by }) => by === knower) &&
@@ -213,10 +250,13 @@ export class Excuses {
       (at >= first.askedAt && goneAt(knower) <= at + COLLECT_MS) ||
       (knower === by && (by.state === 'left' || by.state === 'leaving')) ||
       hasGivenUp(knower) ||
-      (outage !== undefined && separates(outage, outage.lost, knower)) ||
+      (outage !== undefined &&
+        separates(outage, outage.lost, knower) &&
+        mayPassOver(outage, knower)) ||
       // It started on the other side of a split, so that no verdict on it was ever given here.
       (outage?.isLongSplit === true &&
         knower.startedAt >= outage.from &&
+        mayPassOver(outage, knower) &&
         separates(outage, outage.cut, knower))
     const hasMissedAllThatKnew = (recovery: Recovery): boolean =>
       [...first.knownSince].every(
@@ -231,7 +271,8 @@ export class Excuses {
   forToken(grantedAt: number): Excuse | undefined {
     const isSplit = ({ isLongSplit, until }: Outage): boolean => isLongSplit && until >= grantedAt
     const isLater = ({ at, outage }: Recovery): boolean => (outage?.until ?? at) >= grantedAt
-    if (this.outages.all.some(isSplit)) return 'tokenInSplit'
+    const inSplit = this.forAnySplit(isSplit, 'tokenInSplit')
+    if (inSplit !== undefined) return inSplit
     if (this.recoveries.some(isLater)) return 'tokenAfterRecovery'
     return this.wereAllLost(grantedAt) ? 'tokenAfterTotalLoss' : undefined
   }

@@ -7,7 +7,7 @@ import { refusals, SHORT_OUTAGES_MS } from './refusals.ts'
 import { stalls } from './stalls.ts'
 
 export const LINK_PORT = 8946
-/** With `minimum`, a singleton has to move to the larger side of a split within this time. */
+/** A singleton has to move to the larger side of a split within this time. */
 const SPLIT_FAILOVER_MS = 15_000
 /** Faults with durations of their own, such as those that outlast a lease or gossip's memory. */
 const DURATIONS_MS: Readonly<Partial<Record<string, (fleet: Fleet) => number[]>>> = {
@@ -43,7 +43,10 @@ export const faults: Readonly<Record<string, Inject>> = {
   'outbound loss': (fleet, { process }) => fleet.cut((from) => from === process),
   'lossy network': ({ world }) => world.drop(() => true, 0.05),
   'forgotten connections': (_fleet, { process }) => void process.machine.forgetConnections(),
-  'reset connections': (_fleet, { process }) => void process.machine.resetConnections(),
+  'reset connections': ({ now }, victim) => {
+    victim.resetAt = now
+    return void victim.process.machine.resetConnections()
+  },
   'closed link ports': ({ running }) => {
     const machines = running.map(({ process }) => process.machine)
     for (const machine of machines) {
@@ -131,7 +134,9 @@ function split(fleet: Fleet, victim: Replica, durationMs: number): Heal {
   const others = running.filter((each) => each !== victim)
   const side = [victim, ...draws.sample(others, draws.below(others.length))]
   fleet.log('', `cut off: ${ids(side)}`)
-  const hasQuorum = plan.minimum > 1 && running.length - side.length >= plan.minimum
+  const left = running.length - side.length
+  const isMajority = left > side.length && running.every(({ keepsMajority }) => keepsMajority)
+  const hasQuorum = plan.minimum > 1 ? left >= plan.minimum : isMajority && !fleet.usesCoordinator
   const isOnlyFault = episode.change === undefined && episode.faults.length === 1
   const withinMs = SPLIT_FAILOVER_MS + fleet.extraLeaseMs
   if (hasQuorum && isOnlyFault && durationMs > withinMs + 10 * plan.roundTripMs) {

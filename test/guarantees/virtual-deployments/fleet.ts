@@ -6,6 +6,7 @@ import { Deployment, type Heal } from '../../../packages/toolkit/src/testing/dep
 import type { VirtualCoordinator } from '../../../packages/toolkit/src/testing/virtual-coordinator.ts'
 import type { VirtualProcess } from '../../../packages/toolkit/src/testing/virtual-process.ts'
 import { BulkWaits } from './bulk-waits.ts'
+import type { Start } from './last-release.ts'
 import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
@@ -38,12 +39,16 @@ export interface Replica {
   readonly startedAt: number
   readonly leaseMs: number
   readonly hasCoordinator: boolean
+  /** It has this checkout's default rule, by which only the larger side of a split decides. */
+  readonly keepsMajority: boolean
   /** It is `running` once `joinCluster` has resolved. */
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed'
   /** The latest time in which its event loop did not run. */
   stall: Pick<Stall, 'from' | 'until'>
   /** The end of the latest pause or suspension, in which gossip stops too. */
   stoppedUntil: number
+  /** When a fault last reset all its connections. */
+  resetAt: number
   leavingSince: number
   endedAt: number
   /** After `process.exit()`, its listeners and threads run until then. */
@@ -112,9 +117,12 @@ export class Fleet extends EventEmitter<Events> {
   sizeBefore = 0
   /** The application makes no calls while the cluster is expected to converge. */
   isUnderLoad = true
+  private readonly startOld: Start | undefined
 
-  constructor(seed: number, plan: Plan) {
+  /** @param startOld starts a process of the last release, for the plans that have some */
+  constructor(seed: number, plan: Plan, startOld?: Start) {
     super()
+    this.startOld = startOld
     this.setMaxListeners(0)
     this.plan = plan
     this.world = new Deployment(seed, plan.roundTripMs / 2)
@@ -207,10 +215,20 @@ export class Fleet extends EventEmitter<Events> {
       clockRate: draws.between(0.986, 1.015),
       wallOffsetMs: draws.pick([0, 0, -2_000, 2_000, -600_000, 600_000]),
     }
-    const process = this.world.start(
+    const { length } = this.replicas
+    const isOld = {
+      first: length < plan.size,
+      later: length >= plan.size,
+      'every second': length % 2 === 1,
+    }
+    const startOld = plan.lastRelease && isOld[plan.lastRelease] ? this.startOld : undefined
+    const hasMinimum = plan.minimum > 1 || plan.hasMinimumOfOne === true
+    const start: Start = startOld ?? ((world, ...given) => world.start(...given))
+    const process = start(
+      this.world,
       {
         name: former?.name ?? id,
-        minimum: plan.minimum,
+        ...(hasMinimum && { minimum: plan.minimum }),
         leaseMs,
         thread: plan.thread,
         logger: { info: () => undefined, warn },
@@ -236,9 +254,11 @@ export class Fleet extends EventEmitter<Events> {
       startedAt,
       leaseMs,
       hasCoordinator,
+      keepsMajority: !hasMinimum && startOld === undefined,
       state: 'starting',
       stall: { from: 0, until: 0 },
       stoppedUntil: 0,
+      resetAt: -Infinity,
       leavingSince: Infinity,
       endedAt: Infinity,
       exitedAt: Infinity,
@@ -247,6 +267,7 @@ export class Fleet extends EventEmitter<Events> {
     }
     this.replicas.push(replica)
     this.emit('started', replica)
+    if (startOld) this.log(id, 'RUNS THE LAST RELEASE')
     this.log(id, `STARTS as ${name} at ${machine.host} ${clocks ? JSON.stringify(clocks) : ''}`)
     for (const event of ['join', 'leave', 'fail'] as const) {
       cluster.on(event, ({ member }) => this.log(id, `sees ${member.name} ${event}`))

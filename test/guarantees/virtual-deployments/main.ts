@@ -3,6 +3,7 @@
 //   npm run deployments -- --with pause     only the seeds whose plan matches this pattern
 //   npm run deployments -- --coordinator    other plans: on a coordinator, with its faults
 //   npm run deployments -- --slow-lines     other plans: with bulk data on slow lines, on either store
+//   npm run deployments -- --last-release   the same plans, with the last release among the processes
 //   npm run deployments -- --seed 17        replays one seed and prints its trace
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,8 +15,10 @@ import { drawCoordinatorPlan } from './draw-coordinator-plan.ts'
 import { drawPlan } from './draw-plan.ts'
 import { drawSlowLinePlan } from './draw-slow-line-plan.ts'
 import { EXCUSES } from './excuse-names.ts'
+import type { Plan } from './plan.ts'
 import { type Outcome, runSeed } from './run.ts'
 import usualExcuses from './usual-excuses.json' with { type: 'json' }
+import { withLastRelease } from './variants.ts'
 
 /** What a job tells its parent about one seed. */
 interface Report extends Omit<Outcome, 'trace'> {
@@ -32,6 +35,7 @@ const { values } = parseArgs({
     job: text,
     with: text,
     coordinator: { type: 'boolean' },
+    'last-release': { type: 'boolean' },
     'slow-lines': { type: 'boolean' },
   },
 })
@@ -41,12 +45,14 @@ const otherPlans = {
 }
 const kinds = (['slow-lines', 'coordinator'] as const).filter((name) => values[name] === true)
 const kind = kinds.at(0)
-const planOf = kind === undefined ? drawPlan : otherPlans[kind]
+const draw = kind === undefined ? drawPlan : otherPlans[kind]
+const isMixed = values['last-release'] === true
+const planOf = (seed: number): Plan => (isMixed ? withLastRelease(seed, draw(seed)) : draw(seed))
 const store = values.coordinator === true ? 'coordinator' : 'peers'
 const usual = usualExcuses[store]
 
 function numberOf(
-  name: Exclude<keyof typeof values, 'with' | keyof typeof otherPlans>,
+  name: Exclude<keyof typeof values, 'with' | 'last-release' | keyof typeof otherPlans>,
   otherwise: number,
 ): number {
   const number = Number(values[name] ?? otherwise)
@@ -101,7 +107,7 @@ function judgeExcuses(reports: readonly Report[]): boolean {
   const tally = new Tally(range, usual)
   for (const { seed, excuses } of reports) tally.add(excuses, planOf(seed).size)
   console.log(tally.table)
-  if (kind !== 'slow-lines' && reports.length === range && range >= usual.seeds) {
+  if (kind !== 'slow-lines' && !isMixed && reports.length === range && range >= usual.seeds) {
     console.log(
       'To recalibrate, put this into test/guarantees/virtual-deployments/usual-excuses.json:',
     )
@@ -129,7 +135,8 @@ async function runAll(): Promise<void> {
   const passed = reports.filter(({ violations }) => violations.length === 0).length
   const isUsual = judgeExcuses(reports)
   const isGood = isUsual && passed === seeds.length
-  const replayed = `npm run deployments -- ${kinds.map((each) => `--${each} `).join('')}--seed N`
+  const flags = [...kinds, ...(isMixed ? ['last-release'] : [])]
+  const replayed = `npm run deployments -- ${flags.map((each) => `--${each} `).join('')}--seed N`
   if (!isGood) {
     const quoted = given.map((each) => (/^[\w=-]+$/.test(each) ? each : JSON.stringify(each)))
     console.log(`Repeat this run with: npm run deployments -- ${quoted.join(' ')}`)

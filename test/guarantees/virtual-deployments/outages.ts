@@ -43,6 +43,8 @@ export class Outage {
   survivors: readonly Replica[] = []
   /** A cut has outlasted failure detection, or a newcomer's wait for the others. */
   isLongSplit = false
+  /** Connections were reset and refused for 5 s or more, or a newcomer met only refusals. */
+  looksLikeCrashes = false
   /** These had joined when it began. */
   joined: readonly Replica[] = []
 
@@ -157,12 +159,14 @@ export class Outages {
     open.until = Infinity
     open.survivors = alive
     open.isLongSplit ||= areApart
+    open.looksLikeCrashes ||= hasLasted && refusing.some((each) => each.resetAt >= open.from)
     for (const each of stopped) open.stopped.add(each)
     for (const from of alive) {
       const reached = areAllAlone ? new Set([from]) : this.reachedBy(from, stopped)
       const isNew = [...reached].every(({ startedAt }) => startedAt >= open.from)
       if (hasLasted && isNew && hidden.some((each) => !reached.has(each) || each === from)) {
         open.splitOff.add(from)
+        open.looksLikeCrashes = true
         open.isLongSplit = true
       }
       for (const to of alive) {

@@ -18,8 +18,11 @@ export interface Plan {
   readonly size: number
   /** The most processes that ever run at once. */
   readonly most: number
-  /** 1, or more than half of `most`. */
+  /** More than half of `most`, or 1, which leaves the option out unless `hasMinimumOfOne`. */
   readonly minimum: number
+  readonly hasMinimumOfOne?: true
+  /** Which processes run the last release: those of the cold start, the later ones, or some of both. */
+  readonly lastRelease?: 'first' | 'later' | 'every second'
   /** Whether the first processes have one. An episode can switch it on or off. */
   readonly hasCoordinator: boolean
   /** The processes take these values of `leaseMs` in turn. */

@@ -12,13 +12,15 @@ export const refusals: Readonly<Record<string, Inject>> = {
 }
 
 function rejecting(what: 'streams' | 'all', endsConnections: boolean): Inject {
-  return ({ cuts }, { process }) => {
+  return ({ cuts, now }, victim) => {
+    const { process } = victim
     const { machine } = process
     const route = (...ends: unknown[]): boolean => ends.includes(process)
     // Another of these faults is at work here.
     if (machine.rejects !== undefined) return undefined
     machine.rejects = what
     if (what === 'all') cuts.add(route)
+    if (endsConnections) victim.resetAt = now
     if (endsConnections) machine.resetConnections()
     return () => {
       machine.rejects = undefined

@@ -11,6 +11,7 @@ import { drawPlan } from './draw-plan.ts'
 import { Excuses } from './excuses.ts'
 import { injectFault } from './faults.ts'
 import { Fleet } from './fleet.ts'
+import { loadLastRelease, type Start } from './last-release.ts'
 import { TICK_MS } from './outages.ts'
 import type { Episode, Plan } from './plan.ts'
 import { situations } from './situations.ts'
@@ -41,7 +42,8 @@ export interface Outcome {
 
 /** Runs the deployment of one seed under load. The same seed gives the same trace. */
 export async function runSeed(seed: number, plan: Plan = drawPlan(seed)): Promise<Outcome> {
-  return await new Run(seed, plan).finish()
+  const startOld = plan.lastRelease && (await loadLastRelease())
+  return await new Run(seed, plan, startOld).finish()
 }
 
 class Run {
@@ -50,8 +52,8 @@ class Run {
   private readonly checkers = new Map<string, Checker>()
   private readonly violations = new Map<string, string>()
 
-  constructor(seed: number, plan: Plan) {
-    const fleet = new Fleet(seed, plan)
+  constructor(seed: number, plan: Plan, startOld: Start | undefined) {
+    const fleet = new Fleet(seed, plan, startOld)
     const excuses = new Excuses(fleet)
     this.fleet = fleet
     this.excuses = excuses
@@ -156,7 +158,8 @@ function describe({ plan, episode, convergedAt, usesCoordinator }: Fleet): strin
   return [
     parts.join(' + ') || (convergedAt === 0 ? 'cold start' : 'calm'),
     `size ${plan.size}`,
-    `minimum ${plan.minimum}`,
+    ...(plan.minimum > 1 || plan.hasMinimumOfOne ? [`minimum ${plan.minimum}`] : []),
+    ...(plan.lastRelease === undefined ? [] : [`last release ${plan.lastRelease}`]),
     ...(usesCoordinator ? ['coordinator'] : []),
     ...(plan.roundTripMs > 0 ? [`round trip ${plan.roundTripMs} ms`] : []),
     ...(plan.line === undefined ? [] : [`${plan.line.kbitPerPeer} kbit/s`]),

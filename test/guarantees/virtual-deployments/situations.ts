@@ -1,13 +1,18 @@
 // Rare situations for pinned plans. Their victims and times are written out, so that they do not
 // depend on a lucky seed.
+import { LINK_PORT } from './faults.ts'
 import type { Fleet, Replica } from './fleet.ts'
 import { TICK_MS } from './outages.ts'
+import { refusals } from './refusals.ts'
 import { stepTogether } from './stalls.ts'
 
 export const situations: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'holder blocks through a recovery': blockThroughRecovery,
   'waiter misses writes in long steps': missWritesInSteps,
   'one side of a split ends': endSideOfSplit,
+  'all holders stop without links': stopWithoutLinks,
+  'newcomers join the smaller side': growSmallerSide,
+  'a tunnel stays down': dropTunnel,
   'lock call waits on a full line': askOnFullLine,
   'holder leaves during a long job': leaveDuringJob,
   'two processes wake together': wakeTogether,
@@ -49,6 +54,42 @@ async function endSideOfSplit(fleet: Fleet): Promise<void> {
   await fleet.world.advance(30_000)
   await Promise.all(side.map((each) => fleet.stop(each)))
   heal()
+}
+
+/** A deploy replaces all processes while no link reaches the old ones. */
+async function stopWithoutLinks(fleet: Fleet): Promise<void> {
+  const old = fleet.running
+  await fleet.world.advance(10_000)
+  fleet.troubles.push({ kind: 'firewall', victims: old })
+  for (const { process } of old) {
+    const { machine } = process
+    machine.forgetConnections()
+    for (const ports of [machine.filteredPorts, machine.filteredOutboundPorts]) ports.add(LINK_PORT)
+  }
+  await fleet.untilReady([fleet.start()])
+  for (const each of old) await fleet.stop(each)
+}
+
+/** The plan has three processes. One is cut off, and two new ones start beside it. */
+async function growSmallerSide(fleet: Fleet): Promise<void> {
+  const [lone, ...others] = fleet.running
+  const far: unknown[] = others.map(({ process }) => process)
+  fleet.troubles.push({ kind: 'other', victims: [lone] })
+  const heal = fleet.cut((from, to) => far.includes(from) !== far.includes(to))
+  await fleet.world.advance(10_000)
+  await fleet.untilReady([fleet.start(), fleet.start()])
+  await fleet.world.advance(30_000)
+  heal()
+}
+
+/** The plan has two processes, which take each other for crashed. */
+async function dropTunnel(fleet: Fleet): Promise<void> {
+  const durationMs = 30_000
+  const [victim] = fleet.running
+  fleet.troubles.push({ kind: 'other', victims: [victim] })
+  const heal = refusals['tunnel restarts'](fleet, victim, durationMs)
+  await fleet.world.advance(durationMs)
+  heal?.()
 }
 
 /**

@@ -57,8 +57,8 @@ export interface JoinClusterOptions {
   readonly meta?: object | undefined
   /**
    * How many processes, including this one, must be in the cluster before this process owns, claims
-   * or runs anything. If you set this to more than half of all processes, the smaller side of a
-   * partition stops once it notices the partition. Agents are not counted. Default 1.
+   * or runs anything. Agents are not counted. By default, only the larger side of a network split
+   * grants claims, locks and singletons. Any value replaces that rule, so with 1, each side goes on.
    */
   readonly minimum?: number | undefined
   /** Allows running without a key on a network that others can reach. Default: false. */
@@ -149,7 +149,7 @@ export interface ClusterSettings {
   readonly neighbours?: Neighbours
   readonly keys: readonly Uint8Array[]
   readonly meta: object
-  readonly minimum: number
+  readonly minimum: number | undefined
   readonly hosts: readonly string[]
   readonly port: number | undefined
   readonly advertise: JoinClusterOptions['advertise']
@@ -350,8 +350,9 @@ function timeoutsOf(
   }
 }
 
-function minimumOf(given: number | string | undefined): number {
-  const minimum = given === undefined || given === '' ? 1 : Number(given)
+function minimumOf(given: number | string | undefined): number | undefined {
+  if (given === undefined || given === '') return undefined
+  const minimum = Number(given)
   if (Number.isInteger(minimum) && minimum >= 1) return minimum
   return refuse('`minimum` (HEARSAY_MINIMUM)', 'a whole number of processes, at least 1', given)
 }

@@ -99,6 +99,12 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
   return [{ code: 'not-listed', message }]
 }
 
+/** The addresses of a round that may hide a process. A failed lookup counts as one. */
+export function unansweredOf(source: Discovery, round: Round | undefined): string[] {
+  if (round === undefined || round.failure !== undefined) return [source.description]
+  return round.outcomes.filter((outcome) => !isSettled(outcome)).map(({ address }) => address)
+}
+
 function isSettled({ result }: AddressOutcome): boolean {
   return result !== 'failed' && result !== 'unresolved'
 }

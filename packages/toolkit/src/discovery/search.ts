@@ -13,6 +13,7 @@ import {
   type Reason,
   type Round,
   reasonsOf,
+  unansweredOf,
 } from './evidence.ts'
 
 interface Peer {
@@ -172,6 +173,15 @@ export class Search {
    */
   get hasFoundOthers(): boolean {
     return this.polls.some(({ round }) => round !== undefined && hasFoundOthers(round))
+  }
+
+  /** The listed addresses that may hide a process, and whether every source has been tried. */
+  get unanswered(): { readonly addresses: readonly string[]; readonly isComplete: boolean } {
+    const { polls } = this
+    return {
+      addresses: [...new Set(polls.flatMap(({ source, round }) => unansweredOf(source, round)))],
+      isComplete: polls.every(({ round }) => round !== undefined),
+    }
   }
 
   /**

@@ -18,6 +18,7 @@ import { BusyHolders } from './peers/busy-holders.ts'
 import { ClaimHandover } from './peers/claim-handover.ts'
 import { Driver } from './peers/driver.ts'
 import { PeerStore } from './peers/peer-store.ts'
+import { SplitWatch } from './peers/split-watch.ts'
 import { Singletons } from './singletons/singletons.ts'
 import type { Coordinator, CoordinatorContext } from './store/coordinator.ts'
 import { HolderClock } from './store/holder-clock.ts'
@@ -49,6 +50,7 @@ export class Leasing {
     const busy = node.add(new BusyHolders(node, driver))
     const isVoting = (): boolean => this.backend.involvesPeers
     node.add(new ClaimHandover(node, { joining, driver, busy, isVoting }))
+    node.add(new SplitWatch(node, driver, isVoting))
     const peers = new PeerStore(node, joining, driver)
 
     // The store in use, and the leases that this process holds there.

@@ -34,7 +34,7 @@ import { Requests } from './requests/requests.ts'
 
 export interface NodeOptions {
   readonly logger: Logger
-  readonly minimum?: number
+  readonly minimum?: number | undefined
   readonly drainTimeoutMs?: number
   readonly leaseMs?: number | undefined
   /**
@@ -76,6 +76,8 @@ export class ClusterNode {
   readonly logger: Logger
   readonly failures: Failures
   readonly minimum: number
+  /** Whether only the larger side of a split grants. An explicit `minimum` replaces that rule. */
+  readonly keepsMajority: boolean
   readonly drainTimeoutMs: number
   /** The `leaseMs` option, or its default. Without a coordinator, a lease lasts this long. */
   readonly leaseMs: number
@@ -142,6 +144,7 @@ export class ClusterNode {
     this.logger = options.logger
     this.failures = new Failures(this.logger, clock)
     this.minimum = options.minimum ?? 1
+    this.keepsMajority = options.minimum === undefined
     this.drainTimeoutMs = options.drainTimeoutMs ?? 0
     this.leaseMs = options.leaseMs ?? defaultTimeouts.leaseMs
     const digit = (): string => Math.floor(runtime.random() * 16).toString(16)

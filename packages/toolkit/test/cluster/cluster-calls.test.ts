@@ -246,7 +246,8 @@ describe('a cluster', () => {
 
   it("moves a singleton away from a paused process, and aborts the singleton's signal there as soon as the process resumes", async () => {
     const runs = []
-    for (const process of [await deployment.join(), await deployment.join()]) {
+    const all = [await deployment.join(), await deployment.join(), await deployment.join()]
+    for (const process of all) {
       process.cluster.singleton('job', ({ signal }) => {
         runs.push({ process, signal })
         return new Promise((resolve) => signal.addEventListener('abort', resolve))

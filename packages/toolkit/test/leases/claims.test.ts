@@ -146,8 +146,10 @@ describe('a claim stays taken', () => {
     const { world, all } = await deploy(5)
     await winners(all, 'report')
     for (const each of all.slice(0, 4)) {
-      each.powerOff()
-      await world.advance(15_000)
+      // The last process would take the death of the other's host for a split.
+      if (each === all[3]) each.crash()
+      else each.powerOff()
+      await world.advance(20_000)
     }
     expect([await winners([all[4]], 'report'), await winners([all[4]], 'new')]).toEqual([0, 1])
   })
@@ -185,7 +187,7 @@ describe('a claim stays taken', () => {
   })
 
   it('unless its only copy cannot be handed over, in which case the leaving process warns', async () => {
-    const { world, all } = await deploy(2)
+    const { world, all } = await deploy(2, { minimum: 1 })
     world.partition([all[0]])
     await winners([all[0]], 'report')
     await all[0].stop()
@@ -244,7 +246,7 @@ it('claims without timeoutMs keep waiting while an unreachable seed host delays 
 }, async () => {
   const { world, all } = await deploy(1)
   all[0].powerOff()
-  const { cluster } = await world.join({ join: [all[0].machine.host] })
+  const { cluster } = await world.join({ join: [all[0].machine.host], minimum: 1 })
   const hasty = cluster.claim('hasty', { ttlMs: 30_000, timeoutMs: 30_000 })
   // More than are decided at once, so some of them wait in the queue.
   const claims = Array.from({ length: 300 }, (_, n) => cluster.claim(`${n}`, { ttlMs: 30_000 }))

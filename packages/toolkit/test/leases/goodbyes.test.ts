@@ -55,19 +55,22 @@ describe('when gossip wrongly reports that a running process has left, because a
     },
   )
 
+  // By default, a pair without links decides nothing, which would hide what these two tests check.
+  const alone = { minimum: 1 }
+
   it('does not let a lock or a claim be granted twice if it leads a two-process cluster, even if its links are cut', {
     tags: 'simulation',
   }, async () => {
-    const { world, all } = await deploy(3)
+    const { world, all } = await deploy(3, alone)
     const [first, paused, former] = all
     const wakesAt = world.now + 53_000
     paused.pause(53_000)
     await former.stop()
     await world.advance(40_000)
     const machine = { host: former.machine.host, wallOffsetMs: -600_000 }
-    const holder = await world.join({ name: former.name }, machine)
+    const holder = await world.join({ ...alone, name: former.name }, machine)
     await first.stop()
-    const other = await world.join()
+    const other = await world.join(alone)
     const leases: Lease[] = []
     holder.cluster.lock('x', (lease) => leases.push(lease) && untilAborted(lease)).catch(() => 0)
     await world.advance(300)
@@ -87,7 +90,7 @@ describe('when gossip wrongly reports that a running process has left, because a
   it('has time to refute that report, even if its links have been down for a long time', {
     tags: 'simulation',
   }, async () => {
-    const { world, all } = await deploy(2)
+    const { world, all } = await deploy(2, alone)
     const [leader, other] = all
     cutLinks(leader)
     await world.advance(6_000)

@@ -2,11 +2,14 @@
 import { describe, expect, it } from 'vitest'
 import { anHour, deploy, Runs, untilAborted } from './support.ts'
 
+/** Lets each side of a split go on. */
+const eachSide = { minimum: 1 }
+
 describe('after a network split heals', () => {
   it.each([1, 2, 3, 4])(
     'only the singleton instance that has the highest fencing token keeps running (seed %i)',
     async (seed) => {
-      const { world, all } = await deploy(2, {}, seed)
+      const { world, all } = await deploy(2, eachSide, seed)
       const runs = new Runs()
       for (const each of all) runs.add(each)
       await world.advance(1_000)
@@ -24,7 +27,7 @@ describe('after a network split heals', () => {
   it.each([0, 1])(
     'a lock holder in process %i is aborted if the other side has since granted and released the same lock',
     async (index) => {
-      const { world, all } = await deploy(2)
+      const { world, all } = await deploy(2, eachSide)
       const [{ cluster }, other] = [all[index], all[1 - index]]
       world.partition([all[1]])
       await world.advance(15_000)
@@ -42,14 +45,14 @@ describe('after a network split heals', () => {
   it.each([0, 1])(
     'a lock holder is aborted if the other side granted the same lock later, even if the leader of side %i was replaced during the split',
     async (index) => {
-      const { world, all } = await deploy(2)
+      const { world, all } = await deploy(2, eachSide)
       const [{ cluster }, other] = [all[1 - index], all[index]]
       world.partition([all[1 - index]])
       await world.advance(15_000)
       cluster.lock('ledger', untilAborted).catch(() => undefined)
       await world.advance(1_000)
       await other.cluster.lock('ledger', () => undefined)
-      await world.join({ join: [other.machine.host] })
+      await world.join({ ...eachSide, join: [other.machine.host] })
       await world.advance(10_000)
       await other.stop()
       world.heal()
@@ -62,7 +65,7 @@ describe('after a network split heals', () => {
     'new fencing tokens are higher than those that either side issued, even if one clock is off by %i ms',
     async (wallOffsetMs) => {
       const { world, all } = await deploy(0)
-      all.push(await world.join(), await world.join({}, { wallOffsetMs }))
+      all.push(await world.join(eachSide), await world.join(eachSide, { wallOffsetMs }))
       const tokens = () =>
         Promise.all(all.map(({ cluster }) => cluster.lock('a', ({ token }) => Number(token))))
       world.partition([all[1]])
@@ -74,10 +77,10 @@ describe('after a network split heals', () => {
     },
   )
 
-  it.each([1, 2, 3])(
-    'claims that the larger side won during the split cannot be won a second time (seed %i)',
-    async (seed) => {
-      const { world, all } = await deploy(5, {}, seed)
+  it.each([1, 2, 3].flatMap((seed) => [[seed, {}] as const, [seed, eachSide] as const]))(
+    'claims that the larger side won during the split cannot be won a second time (seed %i, %o)',
+    async (seed, options) => {
+      const { world, all } = await deploy(5, options, seed)
       world.network.change({ delayMs: [5, 5] })
       world.partition([all[4]])
       await world.advance(69_000)

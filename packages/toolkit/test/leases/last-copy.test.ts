@@ -37,7 +37,9 @@ describe.each(['addresses', 'DNS'])(
       async ({ size, outageMs, switches }) => {
         const { world } = await deploy(0)
         const options = discovery === 'DNS' ? {} : { join: listOf(size + 1) }
-        const old = await start(world, size, options)
+        // One process does not outnumber the listed address that has yet to answer.
+        const isAlone = size === 1 && discovery === 'addresses'
+        const old = await start(world, size, isAlone ? { ...options, minimum: 1 } : options)
         expect(await winners(old, 'job')).toBe(1)
         const coordinator = switches ? world.coordinator() : undefined
         const newcomer = world.start({ ...options, coordinator }, { host: HOSTS[size] })
@@ -114,7 +116,7 @@ describe('The last process of a cluster, which waits for a new process to take o
     tags: 'simulation',
   }, async () => {
     const { world } = await deploy(0)
-    const [old] = await start(world, 1, { join: listOf(2) })
+    const [old] = await start(world, 1, { join: listOf(2), minimum: 1 })
     expect(await winners([old], 'job')).toBe(1)
     const options = { join: listOf(2), coordinator: world.coordinator() }
     const last = await world.join(options, { host: HOSTS[1] })

@@ -35,43 +35,60 @@ describe('in a cluster of nine processes', () => {
     expect(warnings.filter((text) => !unreachable.test(text))).toEqual([])
   })
 
-  it('claims survive the loss of all five acceptors, because the processes that won them keep a copy, and one warning is logged', {
-    tags: 'simulation',
-  }, async () => {
-    const { world, all } = await deploy(9)
-    const rest = all.slice(5)
-    for (const each of rest) expect(await winners([each], each.name)).toBe(1)
-    for (const each of all.slice(0, 5)) each.crash()
-    for (const { name } of rest) expect(await winners(rest, name)).toBe(0)
-    expect(rest.flatMap(recoveriesOf)).toHaveLength(1)
-    expect(rest.filter((each) => codesOf(each).includes('claims-incomplete'))).toHaveLength(3)
-    await world.advance(60_000)
-    expect(rest.flatMap(codesOf)).toEqual([])
-  })
+  it.each([
+    [1, 3],
+    [undefined, 4],
+  ])(
+    'claims survive the loss of the five oldest, because the processes that won them keep a copy, and one warning is logged (minimum: %s)',
+    {
+      tags: 'simulation',
+    },
+    async (minimum, acceptors) => {
+      const { world, all } = await deploy(9, { minimum })
+      const rest = all.slice(5)
+      for (const each of rest) expect(await winners([each], each.name)).toBe(1)
+      for (const each of all.slice(0, 5)) each.crash()
+      for (const { name } of rest) expect(await winners(rest, name)).toBe(0)
+      expect(rest.flatMap(recoveriesOf)).toHaveLength(1)
+      expect(rest.filter((each) => codesOf(each).includes('claims-incomplete'))).toHaveLength(
+        acceptors,
+      )
+      await world.advance(60_000)
+      expect(rest.flatMap(codesOf)).toEqual([])
+    },
+  )
 })
 
-it('acceptors are chosen from different hosts where possible', { tags: 'simulation' }, async () => {
-  const { world } = await deploy(0)
-  const all = []
-  for (const host of [1, 1, 1, 2, 3]) {
-    const process = await world.join()
-    const { membership } = process.node
-    all.push({ process, host })
-    const get = membership.get.bind(membership)
-    membership.get = (name) => {
-      const member = get(name)
-      return (
-        member && {
-          ...member,
-          host: `${all.find((each) => each.process.name === name)?.host ?? name}`,
-        }
-      )
+it.each([
+  { minimum: 1, hosts: [1, 1, 1, 2, 3], chosen: [1, 4, 5] },
+  { hosts: [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3], chosen: [1, 5, 9, 2, 6, 10, 3, 7, 11] },
+  { hosts: [1, 1, 1, 1, 1], chosen: [1, 2, 3] },
+])(
+  'acceptors are spread evenly over the hosts: %j',
+  { tags: 'simulation' },
+  async ({ minimum, hosts, chosen }) => {
+    const { world } = await deploy(0)
+    const all = []
+    for (const host of hosts) {
+      const process = await world.join({ minimum })
+      const { membership } = process.node
+      all.push({ process, host })
+      const get = membership.get.bind(membership)
+      membership.get = (name) => {
+        const member = get(name)
+        return (
+          member && {
+            ...member,
+            host: `${all.find((each) => each.process.name === name)?.host ?? name}`,
+          }
+        )
+      }
     }
-  }
-  await world.advance(2_000)
-  const { current } = all[0].process.node.use(Leasing).driver.machine.epochs
-  expect(current.acceptors.map(nameOf)).toEqual(['member-1', 'member-4', 'member-5'])
-})
+    await world.advance(2_000)
+    const { current } = all[0].process.node.use(Leasing).driver.machine.epochs
+    expect(current.acceptors.map(nameOf)).toEqual(chosen.map((number) => `member-${number}`))
+  },
+)
 
 describe('a process that restarts on the other side of a network split while `minimum` is set', () => {
   async function split() {
@@ -200,7 +217,7 @@ describe('new processes that have no state from the previous acceptors start a r
 it('when a network split heals, both sides keep their claims and the locks that only one side holds', {
   tags: 'simulation',
 }, async () => {
-  const { world, all } = await deploy(3)
+  const { world, all } = await deploy(3, { minimum: 1 })
   world.partition([all[2]])
   await world.advance(20_000)
   const hold = ({ cluster }, name) => void cluster.lock(name, untilAborted).catch(() => undefined)

@@ -3,7 +3,7 @@ import type { Lease } from '../../src/index.ts'
 import { deploy, Runs, untilAborted } from './support.ts'
 
 /** The oldest process holds the singleton. */
-async function running(count: number, minimum = 1, work?: (lease: Lease) => unknown) {
+async function running(count: number, minimum?: number, work?: (lease: Lease) => unknown) {
   const { world, all } = await deploy(count, { minimum })
   const runs = new Runs()
   const stop = runs.add(all[0], work)
@@ -32,11 +32,15 @@ describe('a singleton', () => {
     ])
   })
 
-  it.each([2, 3, 7])(
-    'moves to the oldest process within 10 s after its holder loses power, in a cluster of %i',
+  it.each([
+    [2, 1],
+    [3, undefined],
+    [7, undefined],
+  ])(
+    'moves to the oldest process within 10 s after its holder loses power, in a cluster of %i (minimum: %s)',
     { tags: 'slow' },
-    async (count) => {
-      const { world, all, runs } = await running(count)
+    async (count, minimum) => {
+      const { world, all, runs } = await running(count, minimum)
       all[0].powerOff()
       await world.advance(10_000)
       expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
@@ -65,10 +69,10 @@ describe('a singleton', () => {
     expect(newcomer.cluster.health().ready).toBe(true)
   })
 
-  it('runs on both sides of a network split if `minimum` is not set, and in only one process after the split heals', {
+  it('runs on both sides of a network split with `minimum: 1`, and in only one process after the split heals', {
     tags: 'slow',
   }, async () => {
-    const { world, all, runs } = await running(3)
+    const { world, all, runs } = await running(3, 1)
     world.partition([all[0]])
     await world.advance(40_000)
     expect(runs.running).toHaveLength(2)
@@ -90,7 +94,11 @@ describe('a singleton', () => {
   it('moves to another process after drainTimeoutMs if its function does not return after stop(), and logs a warning', {
     tags: 'slow',
   }, async () => {
-    const { world, all, runs, stop } = await running(2, 1, () => new Promise(() => undefined))
+    const { world, all, runs, stop } = await running(
+      2,
+      undefined,
+      () => new Promise(() => undefined),
+    )
     void stop()
     await world.advance(24_900)
     expect(runs.running).toEqual([])
@@ -119,7 +127,7 @@ describe('a singleton', () => {
   })
 
   it('restarts when its function throws, after a pause that doubles each time', async () => {
-    const { world, all } = await running(1, 1, () => Promise.reject(new Error('no')))
+    const { world, all } = await running(1, undefined, () => Promise.reject(new Error('no')))
     await world.advance(62_000)
     const pauses = all[0].warnings.map((text) => Number(/again in (\d+)/.exec(text)?.[1]) / 1_000)
     expect(pauses).toEqual([1, 2, 4, 8, 16, 30, 30])
@@ -128,7 +136,7 @@ describe('a singleton', () => {
   it('does not restart in the same process after its function returns, but starts in another process when the first process leaves', {
     tags: 'slow',
   }, async () => {
-    const { world, all, runs } = await running(2, 1, () => undefined)
+    const { world, all, runs } = await running(2, undefined, () => undefined)
     await world.advance(30_000)
     await all[0].stop()
     await world.advance(30_000)
@@ -137,7 +145,7 @@ describe('a singleton', () => {
 
   it("is replaced when it is registered again, and the first registration's stop function does not stop the replacement", async () => {
     const events: string[] = []
-    const { world, all, stop } = await running(1, 1, async (lease) => {
+    const { world, all, stop } = await running(1, undefined, async (lease) => {
       await untilAborted(lease)
       await world.advance(1_000)
       events.push('first ended')

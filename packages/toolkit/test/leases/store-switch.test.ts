@@ -406,7 +406,7 @@ it.each([
 
 describe('in a cluster without a coordinator, a new process that has a coordinator configured', () => {
   it.each([
-    { end: 'powerOff', warnings: 1 },
+    { end: 'crash', warnings: 1 },
     { end: 'stop', warnings: 0 },
   ])(
     'decides claims after the old process has ended, and does not wait for a recovery from lost acceptors (warnings: $warnings, ended by: $end)',
@@ -415,6 +415,8 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
       const { world, all } = await deploy(1)
       const newcomer = await world.join({ coordinator: world.coordinator() })
       const { succession } = newcomer.node.use(Leasing).driver.machine
+      // The newcomer sees a crash only once it has its watch on the old process.
+      await world.advance(2_000)
       const late = vi.spyOn(succession, 'advance').mockReturnValue()
       await all[0][end]()
       await world.advance(30_000)

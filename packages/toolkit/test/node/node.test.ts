@@ -20,12 +20,15 @@ describe('a process', () => {
       'joining',
       false,
     ])
-    expect(await winners([lone], 'job')).toBe(1)
+    await world.during(cluster.ready({ members: 1, timeoutMs: 120_000 }))
     expect(world.now - since).toBeCloseTo(60_000, -3)
+    // The name that does not resolve may stand for a running cluster.
+    expect(await winners([lone], 'job')).toBe(0)
     expect(codesOf(lone)).toContain('bootstrap-timeout')
     expect(lone.warnings).toContainEqual(expect.stringContaining('alone'))
     world.dns.failure = undefined
     await world.advance(20_000)
+    expect(await winners([lone], 'next job')).toBe(1)
     await lone.stop()
     expect([...new Set(statuses)].slice(-3)).toEqual(['degraded', 'healthy', 'leaving'])
   })

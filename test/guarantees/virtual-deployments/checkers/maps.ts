@@ -6,11 +6,27 @@ interface Write extends Deed {
   readonly isSet: boolean
 }
 
+const LOSS_WARNING = 'keys of the maps may be lost with this process'
+
 /** All copies of a map become equal, and keep every write and delete that another process confirmed. */
 export function maps(context: Context): Checker {
   const { fleet, excuses, draws } = context
   const confirmed = new Map<string, Write>()
+  const warners = new Set<Replica>()
+  /** The keys whose remaining holders have all warned during a fault that they leave with them. */
+  const abandoned = new Set<string>()
   let count = 0
+
+  fleet.on('warning', (by, text) => {
+    if (!text.includes(LOSS_WARNING) || fleet.troubles.every(({ kind }) => kind === 'crash')) return
+    warners.add(by)
+    const others = fleet.alive.filter((each) => each.state !== 'starting' && !warners.has(each))
+    const has = ({ cluster }: Replica, key: string): boolean => cluster.map('flags').has(key)
+    for (const key of confirmed.keys()) {
+      const mayBeKept = others.some((each) => each.state === 'leaving' || has(each, key))
+      if (has(by, key) && !mayBeKept) abandoned.add(key)
+    }
+  })
 
   const write = async (replica: Replica): Promise<void> => {
     const { id, cluster } = replica
@@ -38,7 +54,8 @@ export function maps(context: Context): Checker {
       const map = first.cluster.map('flags')
       for (const [key, write] of confirmed) {
         if (map.has(key) === write.isSet) continue
-        if (excuses.use(excuses.forWrite(write))) confirmed.delete(key)
+        const onLeaving = abandoned.has(key) ? 'writeLostOnLeaving' : undefined
+        if (excuses.use(excuses.forWrite(write) ?? onLeaving)) confirmed.delete(key)
         else return `the confirmed ${write.isSet ? 'write' : 'delete'} of "${key}" is lost`
       }
       return undefined

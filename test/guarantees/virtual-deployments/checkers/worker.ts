@@ -1,4 +1,4 @@
-import { HearsayError, type Lease } from '../../../../packages/toolkit/src/index.ts'
+import type { Lease } from '../../../../packages/toolkit/src/index.ts'
 import type { Cause } from '../../../../packages/toolkit/src/node/lifecycle/phases.ts'
 import { isAlive, isReady, type Replica } from '../fleet.ts'
 import { stops } from '../stops.ts'
@@ -178,7 +178,7 @@ class Worker {
       await replica.cluster.ask({ any: true }, 'render', number, { timeoutMs: ASK_TIMEOUT_MS })
     } catch (error) {
       // Every process with the handler may be stopping. The caller then knows that nothing ran.
-      const isRefused = error instanceof HearsayError && error.code === 'ERR_NO_HANDLER'
+      const isRefused = error instanceof Error && 'code' in error && error.code === 'ERR_NO_HANDLER'
       if (!isRefused || shared.handled.has(number)) throw error
       await this.step()
     }

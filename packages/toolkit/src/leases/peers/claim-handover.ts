@@ -101,7 +101,7 @@ export class ClaimHandover implements Feature {
     if (!replication.hasFetched(leader)) return false
     if (acceptor.epoch !== undefined) return true
     const { acceptors } = epochs.current
-    const hasRoom = acceptors.length < acceptorCount(driver.peers().length, driver.minimum())
+    const hasRoom = acceptors.length < acceptorCount(driver, driver.peers())
     if (!hasRoom && !acceptors.includes(driver.self)) return true
     this.expectedSince ??= driver.now()
     return driver.now() >= this.expectedSince + CHANGE_MS

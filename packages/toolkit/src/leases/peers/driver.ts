@@ -1,4 +1,4 @@
-import { flag } from '../../common/shapes.ts'
+import { anything, flag } from '../../common/shapes.ts'
 import { every, oncePerTurn } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
@@ -10,7 +10,7 @@ import type { HolderClock } from '../store/holder-clock.ts'
 import type { History } from './machine/epochs.ts'
 import type { Growth, Host, Peer, Status } from './machine/host.ts'
 import { Machine } from './machine/machine.ts'
-import type { Message } from './machine/messages.ts'
+import type { Message, SideReport } from './machine/messages.ts'
 import { isHistory } from './machine/validate.ts'
 import { Mailbox } from './mailbox.ts'
 import { ProcessList } from './process-list.ts'
@@ -19,6 +19,7 @@ import {
   MERGED,
   nameOf,
   processId,
+  SIDE,
   STAYS,
   STORE,
   UNKNOWN_INSTANCE,
@@ -49,6 +50,7 @@ const BUSY_TICK_MS = 100
  */
 export class Driver implements Feature, Host {
   readonly leaseMs: number
+  readonly keepsMajority: boolean
   readonly processes: ProcessList
   /** This process's id. It is empty until the machine has been created. */
   self = ''
@@ -65,6 +67,7 @@ export class Driver implements Feature, Host {
     this.node = node
     this.joining = joining
     this.leaseMs = node.leaseMs
+    this.keepsMajority = node.keepsMajority
     this.holderClock = holderClock
     this.processes = new ProcessList(node)
     this.mailbox = new Mailbox(node, writes, () => this.relays())
@@ -173,6 +176,26 @@ export class Driver implements Feature, Host {
     return this.joining.mayHaveMissedOthers
   }
 
+  hasGivenUpJoining(): boolean {
+    return this.joining.hasTimedOut
+  }
+
+  unanswered(): ReturnType<Host['unanswered']> {
+    return this.joining.search?.unanswered ?? { addresses: [], isComplete: true }
+  }
+
+  isSuspected(id: string): boolean {
+    return this.processes.isSuspected(id)
+  }
+
+  announceSide(report: SideReport): void {
+    this.node.state.set(SIDE, report)
+  }
+
+  reportOf(id: string): SideReport | undefined {
+    return this.processes.reportOf(id)
+  }
+
   statusOf(id: string): Status {
     return id === this.self ? 'up' : this.processes.statusOf(id)
   }
@@ -253,6 +276,7 @@ export class Driver implements Feature, Host {
     }
     view.watchProcesses(listAgain)
     state.watch(STAYS, flag, listAgain)
+    state.watch(SIDE, anything, reconsiderSoon)
     view.changes.add(reconsider)
     view.provisional.began.add((name) => processes.beginProvisionalFailure(name))
     view.provisional.ended.add((name) => processes.endProvisionalFailure(name))

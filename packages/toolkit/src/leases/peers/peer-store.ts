@@ -16,6 +16,7 @@ import { halfOf } from './machine/epochs.ts'
 import type { LeaderRequestOptions, LeaseOutcome, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
 import { nameOf } from './protocol.ts'
+import { splitProblem } from './split-watch.ts'
 
 /**
  * A renewal is late if the last confirmed grant or renewal was sent more than this long ago. The
@@ -103,6 +104,8 @@ export class PeerStore implements LeaseStore {
    */
   get obstacle(): HealthReason | undefined {
     const { node, driver } = this
+    const message = splitProblem(driver)
+    if (message !== undefined) return { code: 'no-quorum', message }
     const epoch = driver.machine.epochs.current
     const answers = (id: string): boolean =>
       driver.statusOf(id) !== 'absent' && !node.isLost(nameOf(id))
@@ -120,6 +123,11 @@ export class PeerStore implements LeaseStore {
   get isOutnumbered(): boolean {
     const { unknown, joined } = this.node.view
     return unknown.length > 0 && unknown.length >= joined.length
+  }
+
+  /** Whether silent processes, which may be behind a network split, are as many as this side. */
+  get isInMinority(): boolean {
+    return !this.driver.machine.majority.mayGrant
   }
 
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
@@ -338,7 +346,8 @@ export class PeerStore implements LeaseStore {
   }
 
   private noQuorum(): Error {
-    return noQuorum(this.acceptors)
+    const problem = splitProblem(this.driver)
+    return problem === undefined ? noQuorum(this.acceptors) : new NoQuorumError(problem)
   }
 
   private get acceptors(): string[] {

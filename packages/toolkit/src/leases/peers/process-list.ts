@@ -1,8 +1,11 @@
+import { endpointText } from '@hearsay/memberlist/internal'
 import { UNSURE } from '../../node/members/view.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { StoreUse } from '../../runtime/member/messages.ts'
 import type { Peer, Status } from './machine/host.ts'
-import { instanceOf, MERGED, nameOf, processId, STAYS, UNKNOWN_INSTANCE } from './protocol.ts'
+import type { SideReport } from './machine/messages.ts'
+import { isSideReport } from './machine/validate.ts'
+import { instanceOf, MERGED, nameOf, processId, SIDE, STAYS, UNKNOWN_INSTANCE } from './protocol.ts'
 
 /** A process's announcements from just before gossip reported it as failed. */
 interface LastKnown {
@@ -35,10 +38,22 @@ export class ProcessList {
    * name.
    */
   private readonly provisional = new Map<string, LastKnown>()
+  private readonly suspected = new Set<string>()
+  /** The members' valid `SIDE` entries, so that each is checked only once. */
+  private readonly reports = new Map<string, SideReport>()
   private cached: List | undefined
 
   constructor(node: ClusterNode) {
+    const { suspected, reports } = this
     this.node = node
+    node.membership.suspicions.add((name, isSuspected) =>
+      isSuspected ? suspected.add(name) : suspected.delete(name),
+    )
+    node.membership.present.add(({ name }) => suspected.delete(name))
+    node.membership.absent.add((name) => suspected.delete(name))
+    node.state.watch(SIDE, isSideReport, (name, _id, report) =>
+      report === undefined ? reports.delete(name) : reports.set(name, report),
+    )
   }
 
   /**
@@ -87,6 +102,15 @@ export class ProcessList {
     return isKnown && node.canReach(name) ? 'up' : 'unreachable'
   }
 
+  isSuspected(id: string): boolean {
+    return this.suspected.has(nameOf(id))
+  }
+
+  reportOf(id: string): SideReport | undefined {
+    const name = nameOf(id)
+    return this.node.state.instanceOf(name) === instanceOf(id) ? this.reports.get(name) : undefined
+  }
+
   hasClaims(id: string): boolean {
     const member = this.node.membership.peers.find(({ name }) => name === nameOf(id))
     if (member !== undefined) return member.storeUse === StoreUse.peersWithClaims
@@ -109,6 +133,7 @@ export class ProcessList {
     const listed = names.filter(isListed).map((name) => ({
       id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
       host: membership.get(name)?.host ?? '',
+      address: endpointText(membership.get(name)?.host ?? '', membership.get(name)?.port ?? 0),
       isReady: joined.has(name) && state.get(name, UNSURE) === undefined,
       isLeaving:
         (joined.get(name) ?? view.statusOf(name))?.isLeaving === true && !state.get(name, STAYS),

@@ -1,11 +1,14 @@
 // The names under which processes exchange data about claims and leases. They are part of the wire
 // format, so all releases must agree on them. docs/internals/leases.md explains the protocol.
 //
-// Except for `MESSAGES`, each name identifies an entry of the member state, which is the data that
+// Except for the two requests, each name identifies an entry of the member state, which is the data that
 // every process announces about itself to all others.
 
 /** The request handler that receives the messages of the vote on claims and leases. */
 export const MESSAGES = 'hearsay:leases'
+
+/** The request with which an agent passes on `hearsay forget NAME`. */
+export const FORGET = 'hearsay:dismiss'
 
 /**
  * The member state entry in which the leader of the vote announces the current epoch (the set of
@@ -23,6 +26,9 @@ export const ANNOUNCEMENT = 'lease-leader'
  * already won on their side.
  */
 export const MERGED = 'lease-merged'
+
+/** The member state entry with a process's `SideReport`. */
+export const SIDE = 'lease-side'
 
 /**
  * The member state entry in which a new process lists the members that it has not connected to yet.
@@ -64,7 +70,7 @@ export const NEWCOMER_WAIT = 'newcomer-wait'
  * leases at the coordinator. That can go on for any length of time, so every later newcomer has to
  * wait too.
  *
- * Only processes with a coordinator and a `minimum` above 1 set this entry. They set it once a
+ * Only processes with a coordinator and without `minimum: 1` set this entry. They set it once a
  * member that uses a coordinator has failed, and copy it from each other.
  */
 export const SPLIT_WAIT = 'split-wait'

@@ -189,12 +189,12 @@ export class PeersGate implements Gate {
    * Makes the wait for a failed member's leases apply to all future newcomers. The member may still
    * be running on the other side of a network split. The split can outlast every process that saw
    * it begin, so the wait is announced for others to copy. Only processes that are configured with
-   * a coordinator and a `minimum` above 1 do this.
+   * a coordinator do this, unless they have `minimum: 1`.
    */
   private rememberSplit(waitMs: number): void {
-    const { minimum, state, self } = this.node
-    if (minimum === 1 || waitMs <= this.splitWaitMs || state.get(self.name, STORE) === 'peers')
-      return
+    const { minimum, keepsMajority, state, self } = this.node
+    if (minimum === 1 && !keepsMajority) return
+    if (waitMs <= this.splitWaitMs || state.get(self.name, STORE) === 'peers') return
     this.splitWaitMs = waitMs
     state.set(SPLIT_WAIT, waitMs)
   }

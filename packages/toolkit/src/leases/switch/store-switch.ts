@@ -41,7 +41,7 @@ export class StoreSwitch {
   private readonly copier: ClaimCopier
 
   constructor(parts: SwitchParts) {
-    const { clock, membership, state, view, leaseMs, minimum } = parts.node
+    const { clock, membership, state, view, leaseMs, minimum, keepsMajority } = parts.node
     const stepSoon = oncePerTurn(clock, () => this.step())
     this.parts = parts
     this.machine = new SwitchMachine(leaseMs + TICK_MS)
@@ -58,10 +58,10 @@ export class StoreSwitch {
     })
     // A process with no coordinator configured may be returning from a network split. If we decided
     // claims at the coordinator alone meanwhile, the peers have no record of them. That process
-    // could then win them again, so tell it that it has missed claims. Only a `minimum` above 1
-    // promises safety in a split, so skip this otherwise.
+    // could then win them again, so tell it that it has missed claims. With `minimum: 1`, each side
+    // of a split goes on, so skip this.
     membership.on('join', ({ member: { name } }) => {
-      if (!this.machine.hasDecidedAlone || minimum === 1) return
+      if (!this.machine.hasDecidedAlone || (minimum === 1 && !keepsMajority)) return
       const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
       if (announcesPeers(storeUse)) state.set(MISSED_CLAIMS + name, true)
     })
@@ -158,7 +158,8 @@ export class StoreSwitch {
       hasUncopiedClaims: this.copier.isBehind,
       othersSwitch,
       isMarked: this.mark === true,
-      isCutOff: this.mark === false && !reachesMinimum(node),
+      isCutOff:
+        this.mark === false && (!reachesMinimum(node) || (node.isStarted && peers.isInMinority)),
       isReady: node.phase === 'ready',
     }
   }

@@ -64,6 +64,8 @@ export class Joining implements Feature {
    * addresses.
    */
   mayHaveMissedOthers = false
+  /** Whether `bootstrapTimeoutMs` ran out. */
+  hasTimedOut = false
   /**
    * Whether there is any discovery source. With `join: []` there is none, so having no peers does
    * not show that no other process runs.
@@ -255,6 +257,7 @@ export class Joining implements Feature {
     while (!isDone()) {
       if (this.leftMs + (this.isCopying() ? LONGEST_EXTENSION_MS : 0) <= 0) {
         this.mayHaveMissedOthers = true
+        this.hasTimedOut = true
         this.isUnconfirmed = true
         const isAlone = node.view.joined.every(({ name }) => name === node.self.name)
         const outcome = isAlone ? 'goes on alone' : 'goes on with incomplete state'

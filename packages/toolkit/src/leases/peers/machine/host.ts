@@ -1,5 +1,5 @@
 import type { History } from './epochs.ts'
-import type { Message } from './messages.ts'
+import type { Message, SideReport } from './messages.ts'
 
 /**
  * How this process sees another one. `unreachable`: no link works, or gossip has reported a failure
@@ -15,6 +15,8 @@ export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
 export interface Peer {
   readonly id: string
   readonly host: string
+  /** The gossip address. */
+  readonly address: string
   /**
    * Whether the process has finished joining. It stays false while the process suspects that a
    * network outage has kept it from finding processes that started earlier.
@@ -38,6 +40,8 @@ export interface Host {
   readonly self: string
   /** How long the leases of this process last. */
   readonly leaseMs: number
+  /** Whether a side must outnumber the silent processes. An explicit `minimum` replaces that rule. */
+  readonly keepsMajority: boolean
   /**
    * The monotonic time. Acceptors use it because it never runs ahead, so a lease never expires too
    * early.
@@ -63,7 +67,20 @@ export interface Host {
    * Whether this process may have missed a running cluster, for example because it gave up joining.
    */
   mayHaveMissedOthers(): boolean
+  /** Whether this process went on when its time for joining had run out. */
+  hasGivenUpJoining(): boolean
+  /**
+   * The addresses from discovery that gave no answer. A source without a result counts as one.
+   * `isComplete` says whether every source has been tried.
+   */
+  unanswered(): { readonly addresses: readonly string[]; readonly isComplete: boolean }
   statusOf(id: string): Status
+  /** Whether gossip suspects the process, because it answers no probes. */
+  isSuspected(id: string): boolean
+  /** Tells all current and future processes how this one sees a possible network split. */
+  announceSide(report: SideReport): void
+  /** Returns what a process has announced with `announceSide`, if its state has arrived. */
+  reportOf(id: string): SideReport | undefined
   /** Whether gossip says that the process has held copies of claims. */
   hasClaims(id: string): boolean
   /**

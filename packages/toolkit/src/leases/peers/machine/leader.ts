@@ -4,6 +4,7 @@ import { type Epoch, halfOf, majorityOf } from './epochs.ts'
 import { Expiry } from './expiry.ts'
 import type { Host } from './host.ts'
 import { type LeaseRecord, type LeaseTable, leaseEntryOf } from './lease-table.ts'
+import type { Majority } from './majority.ts'
 import type { Body, Chain, LeaseEntry } from './messages.ts'
 import type { Tokens } from './tokens.ts'
 import { type Waiter, WaitQueues } from './wait-queues.ts'
@@ -25,6 +26,13 @@ const LONGEST_CHAIN = 3
  */
 const CHECK_INTERVAL_MS = 1_000
 
+interface Parts {
+  readonly host: Host
+  readonly claims: ClaimLog
+  readonly tokens: Tokens
+  readonly majority: Majority
+}
+
 /**
  * The role of an epoch's first acceptor. The leader orders all requests for claims and leases, and
  * proposes each decision to the other acceptors. A decision takes effect once the requesting
@@ -36,6 +44,7 @@ export class Leader {
   private readonly table: LeaseTable
   private readonly claims: ClaimLog
   private readonly tokens: Tokens
+  private readonly majority: Majority
   private readonly queues: WaitQueues
   private readonly expiry: Expiry
   /**
@@ -47,12 +56,13 @@ export class Leader {
   private readonly ended = new Map<string, LeaseEntry>()
   private comparedAt = Number.NEGATIVE_INFINITY
 
-  constructor(host: Host, epoch: Epoch, table: LeaseTable, claims: ClaimLog, tokens: Tokens) {
+  constructor({ host, claims, tokens, majority }: Parts, epoch: Epoch, table: LeaseTable) {
     this.host = host
     this.epoch = epoch
     this.table = table
     this.claims = claims
     this.tokens = tokens
+    this.majority = majority
     this.queues = new WaitQueues(host)
     this.expiry = new Expiry(host, epoch, table, (owner) => this.releaseAllOf(owner))
     // Ask every lease holder whether it still holds its leases, because a release message may have
@@ -75,7 +85,7 @@ export class Leader {
     const followers = this.followersUp(from)
     // Do not store the claim if too few acceptors are reachable to confirm it. The caller could not
     // win, but the stored claim would still block the key for other callers.
-    if (followers.length + 1 < halfOf(epoch)) return
+    if (followers.length + 1 < halfOf(epoch) || !this.majority.mayGrant) return
     const now = host.now()
     let record = claims.get(key)
     if (record === undefined && !host.hasRoom('claim')) {
@@ -176,10 +186,10 @@ export class Leader {
   /**
    * Whether new grants are on hold. With a `minimum` above 1, an epoch starts with a hold if it may
    * not know all earlier leases, for example after the loss of a majority. The hold lets the lease
-   * of a holder on the other side of a network split expire first.
+   * of a holder on the other side of a network split expire first. A minority grants nothing.
    */
   private get areGrantsOnHold(): boolean {
-    return this.host.now() < this.table.holdUntil
+    return this.host.now() < this.table.holdUntil || !this.majority.mayGrant
   }
 
   /**

@@ -7,6 +7,7 @@ import type { Host } from './host.ts'
 import { Leader } from './leader.ts'
 import { LeaseClient } from './lease-client.ts'
 import { PeerLiveness } from './liveness.ts'
+import { Majority } from './majority.ts'
 import { Merging } from './merging.ts'
 import type { Body, Message, Sealed } from './messages.ts'
 import type { Outcome } from './proposer.ts'
@@ -48,6 +49,7 @@ export class Machine {
   readonly acceptor: Acceptor
   readonly replication: Replication
   readonly merging: Merging
+  readonly majority: Majority
   /** When this process last received another process's request or reply for a change of epoch. */
   changingAt = Number.NEGATIVE_INFINITY
   private readonly host: Host
@@ -96,15 +98,17 @@ export class Machine {
       const session = this.acceptor.table.sessions.get(id)
       return session !== undefined && session.leases.size > 0 ? session.until - host.now() : 0
     }
-    const parts = { host, epochs, liveness, replication, leaseLeftMs }
+    const majority = new Majority(host)
+    const parts = { host, epochs, liveness, majority, replication, leaseLeftMs }
     this.host = host
     this.log = log
     this.liveness = liveness
+    this.majority = majority
     this.replication = replication
     this.merging = new Merging(parts, log)
     this.claims = new ClaimClient(host, epochs, log, this.merging)
     this.leases = new LeaseClient(host, epochs, liveness)
-    this.acceptor = new Acceptor(host, epochs, log)
+    this.acceptor = new Acceptor(host, epochs, log, majority)
     this.succession = new Succession(parts, this.acceptor)
   }
 
@@ -172,10 +176,8 @@ export class Machine {
    */
   wake(): void {
     if (this.liveness.run() < DOUBT_MS) return
-    this.acceptor.doubt()
-    this.claims.doubt()
-    this.succession.restart()
-    this.leading = undefined
+    this.majority.restart()
+    this.doubt()
   }
 
   tick(): void {
@@ -211,6 +213,9 @@ export class Machine {
       for (const id of acceptors) ids.add(id)
     }
     this.liveness.observe(ids)
+    this.majority.update()
+    // As during a stall, the other processes may start a new epoch without this one.
+    if (this.majority.side === 'minority') this.doubt()
     this.advance()
   }
 
@@ -269,9 +274,17 @@ export class Machine {
 
   receive(from: string, message: Message): void {
     this.liveness.heard(from)
+    this.majority.heard(from)
     const handle = this.handlers[message.type] as (from: string, message: Message) => void
     handle(from, message)
     if (PROGRESS.has(message.type)) this.advance()
+  }
+
+  private doubt(): void {
+    this.acceptor.doubt()
+    this.claims.doubt()
+    this.succession.restart()
+    this.leading = undefined
   }
 
   private onInstall(from: string, message: Body<'install'>): void {
@@ -382,7 +395,7 @@ export class Machine {
   }
 
   private begin({ epoch, table, lost }: Outcome): void {
-    const { host, log, epochs } = this
+    const { host, log, epochs, tokens, majority } = this
     const earlier = epochs.open.filter(({ number }) => number !== epoch.number)
     const history = { ...epochs.history, open: [...earlier, epoch], current: epoch.number }
     // Creating `Followers` sends each other acceptor a snapshot of the leases. Do that first,
@@ -392,7 +405,7 @@ export class Machine {
     // Announce the new epoch before installing it. `install` answers the renewals that arrived
     // during the change, and their senders ignore a reply from an epoch that they do not know.
     this.acceptor.install(epoch, table)
-    const leader = new Leader(host, epoch, table, log, this.tokens)
+    const leader = new Leader({ host, claims: log, tokens, majority }, epoch, table)
     this.leading = { leader, followers }
     // Free the leases of processes that left while the epoch was changing, such as the previous
     // leader. Only a leader frees leases, and there may have been none when those processes left.

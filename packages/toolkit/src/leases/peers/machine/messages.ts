@@ -153,6 +153,27 @@ export interface Sealed {
   readonly tokens: readonly TokenEntry[]
 }
 
+/** A process as `Majority` knows it. */
+export interface Voter {
+  readonly id: string
+  readonly host: string
+  /** The gossip address. */
+  readonly address: string
+  readonly leaseMs: number
+}
+
+/** What a process announces about its side of a possible network split. See `Majority`. */
+export interface SideReport {
+  readonly leaseMs: number
+  readonly silent: readonly Voter[]
+  /** The processes that the sender has gone on without, and has not taken back. */
+  readonly forgotten: readonly string[]
+  /** The processes whose end the sender has seen lately. Each process watches only a few others. */
+  readonly ended: readonly string[]
+  /** The addresses that the sender counts as silent, because a join has timed out. */
+  readonly unanswered: readonly string[]
+}
+
 export interface Bodies {
   // Messages between a client and the acceptors.
   acquire: Acquire

@@ -2,11 +2,13 @@ import { type ChoiceParts, chooseAcceptors } from './choose.ts'
 import { type Epoch, type Epochs, halfOf, majorityOf, nextNumber } from './epochs.ts'
 import type { Peer } from './host.ts'
 import { LeaseTable } from './lease-table.ts'
+import type { Majority } from './majority.ts'
 import type { Body, Sealed } from './messages.ts'
 import type { Replication } from './replication.ts'
 
 export interface ProposerParts extends ChoiceParts {
   readonly epochs: Epochs
+  readonly majority: Majority
   readonly replication: Replication
 }
 
@@ -43,6 +45,7 @@ const INCOMPLETE_MS = 30_000
  * 3. The only other way to a new epoch is a recovery. It begins when no majority remains, and warns
  *    if claims may be lost.
  * 4. A holder stops before its lease ends anywhere else.
+ * 8. A side grants only while it outnumbers the silent processes.
  */
 export class Proposer {
   proposal: Epoch | undefined
@@ -221,14 +224,16 @@ export class Proposer {
    * earlier decisions.
    */
   private hasEverybody(): boolean {
-    const { host, liveness } = this.parts
+    const { host, liveness, majority } = this.parts
     const living = host.peers().filter(({ id }) => !liveness.isLost(id))
     const silent = living.filter(({ id }) => !this.hasAnswered(id))
     if (!this.maySkip(silent, living.length)) return false
     // This process must have finished joining before it begins the first epoch, or an epoch without
     // a majority of the previous acceptors. Until then it has not met all members, and those
-    // members may already have an epoch (invariant 3).
-    const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
+    // members may already have an epoch (invariant 3). Nor may it begin such an epoch while
+    // silent processes could be deciding or holding leases (invariant 8).
+    const isReady =
+      majority.side === 'majority' && living.some(({ id, isReady }) => id === host.self && isReady)
     // An acceptor that was stalled for long may have missed a new epoch, so the normal quorum check
     // does not count its reply. This fallback counts it, because we have asked all processes, and
     // their replies would have reported such an epoch.

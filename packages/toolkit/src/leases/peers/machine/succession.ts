@@ -88,8 +88,9 @@ export class Succession {
    * Handles another proposer's request, and returns whether this process objects to a new epoch.
    */
   onCollect(from: string, { isForced, proposal }: Body<'collect'>, isLeading: boolean): boolean {
-    const { host, epochs } = this.parts
+    const { host, epochs, majority } = this.parts
     if (from === host.self || proposal !== undefined) return false
+    if (!majority.mayGrant) return true
     const { wantedSince, candidates } = this
     const isPatient = wantedSince !== undefined && host.now() < wantedSince + GIVE_WAY_MS
     const position = candidates.indexOf(from)
@@ -115,9 +116,10 @@ export class Succession {
   }
 
   private reasonToPropose(isLeading: boolean): Reason | undefined {
-    const { host, epochs, liveness } = this.parts
+    const { host, epochs, liveness, majority } = this.parts
     const { acceptor } = this
     const { current } = epochs
+    if (!majority.mayGrant) return undefined
     if (acceptor.isSealed) return host.now() >= acceptor.sealedAt + SEALED_MS ? 'forced' : undefined
     if (this.isLeader) return !isLeading || this.isOutdated(current) ? 'forced' : undefined
     const self = this.peerOf(host.self)

@@ -1,4 +1,5 @@
 import {
+  amount,
   type Check,
   fields,
   flag,
@@ -11,7 +12,7 @@ import {
   where,
 } from '../../../common/shapes.ts'
 import type { History } from './epochs.ts'
-import type { Bodies, Message } from './messages.ts'
+import type { Bodies, Message, SideReport, Voter } from './messages.ts'
 
 const epoch = fields({
   number: integer,
@@ -97,3 +98,11 @@ export function isMessage(value: unknown): value is Message {
 }
 
 export const isHistory = history as Check<History>
+
+export const isSideReport = fields<SideReport>({
+  leaseMs: amount,
+  silent: list(fields<Voter>({ id: text, host: text, address: text, leaseMs: amount })),
+  forgotten: list(text),
+  ended: list(text),
+  unanswered: list(text),
+})

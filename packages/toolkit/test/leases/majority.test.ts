@@ -1,0 +1,204 @@
+// @module-tag simulation
+import { describe, expect, it } from 'vitest'
+import { Leasing } from '../../src/leases/leasing.ts'
+import { FORGET } from '../../src/leases/peers/protocol.ts'
+import type { Deployment } from '../../src/testing/deployment.ts'
+import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
+import { anHour, codesOf, deploy, Runs } from './support.ts'
+
+let keys = 0
+
+/** Which of the processes can win a new key. */
+function granting(world: Deployment, all: readonly VirtualProcess[]) {
+  const options = { ...anHour, timeoutMs: 3_000 }
+  return world.during(Promise.all(all.map(({ cluster }) => cluster.claim(`${++keys}`, options))))
+}
+
+/** Every process claims the same new key four times a second. Resolves with the keys won twice. */
+async function claimFor(world: Deployment, all: readonly VirtualProcess[], durationMs: number) {
+  const wins: string[] = []
+  for (const end = world.now + durationMs; world.now < end; await world.advance(250)) {
+    const key = `${++keys}`
+    for (const { cluster } of all)
+      void cluster.claim(key, anHour).then((isWon) => isWon && wins.push(key))
+  }
+  return () => wins.filter((key, index) => wins.indexOf(key) !== index)
+}
+
+const acceptorsOf = ({ node }: VirtualProcess) =>
+  node.use(Leasing).driver.machine.epochs.current.acceptors
+
+const problemOf = ({ cluster }: VirtualProcess) =>
+  cluster.health().reasons.find(({ code }) => code === 'no-quorum')?.message
+
+describe('a network split, with default options', () => {
+  // The oldest processes, and so the leader, are on the first side.
+  it.each([
+    [1, 1],
+    [1, 2],
+    [2, 2],
+    [2, 3],
+    [3, 4],
+    [4, 5],
+  ])('of %i and %i processes runs nothing twice', { timeout: 120_000 }, async (few, many) => {
+    const { world, all } = await deploy(few + many)
+    const runs = new Runs()
+    runs.add(all[0])
+    await world.advance(2_000)
+    for (const each of all.slice(1)) runs.add(each)
+    const heal = world.partition(all.slice(0, few))
+    const doubled = await claimFor(world, [all[0], all[few]], 5_000)
+    await world.advance(25_000)
+    expect(await granting(world, [all[0], all[few]])).toEqual([false, many > few])
+    expect(runs.running).toHaveLength(many > few ? 1 : 0)
+    heal()
+    await world.advance(30_000)
+    expect(doubled()).toEqual([])
+    expect(runs.overlaps).toBe(0)
+    expect(runs.running).toHaveLength(1)
+    expect(all.flatMap(codesOf)).toEqual([])
+  })
+
+  it('costs a pair no lease if it lasts under 5 s', async () => {
+    const { world, all } = await deploy(2)
+    const runs = new Runs()
+    for (const each of all) runs.add(each)
+    await world.advance(2_000)
+    const heal = world.partition([all[0]])
+    await world.advance(4_500)
+    heal()
+    await world.advance(15_000)
+    expect(runs.started).toHaveLength(1)
+  })
+
+  it('lets both sides go on with `minimum: 1`', async () => {
+    const { world, all } = await deploy(2, { minimum: 1 })
+    world.partition([all[0]])
+    await world.advance(20_000)
+    expect(await granting(world, all)).toEqual([true, true])
+  })
+
+  it.each([
+    ['later', 20_000],
+    ['in the same instant', 0],
+  ])('lets no processes regroup that were cut off in turn, if they meet %s', async (_, gapMs) => {
+    const { world, all } = await deploy(5)
+    const [a, b, c, d, e] = all
+    const first = world.partition([d, e])
+    await world.advance(40_000)
+    world.partition([a, b])
+    await world.advance(gapMs)
+    first()
+    await world.during(d.node.membership.join([`${c.machine.host}:7946`]))
+    await world.advance(40_000)
+    expect(c.cluster.members).toHaveLength(3)
+    expect(await granting(world, all)).toEqual([true, true, false, false, false])
+  })
+
+  it('counts a forgotten process again after it has come back', async () => {
+    const { world, all } = await deploy(3)
+    const heal = world.partition([all[2]])
+    await world.advance(40_000)
+    heal()
+    await world.advance(20_000)
+    all[0].powerOff()
+    await world.advance(20_000)
+    expect(await granting(world, all.slice(1))).toEqual([true, true])
+  })
+
+  it('lets a process come back to a cluster that was replaced and scaled down meanwhile', async () => {
+    const { world, all } = await deploy(3)
+    const heal = world.partition([all[2]])
+    await world.advance(40_000)
+    const successor = await world.join()
+    await world.advance(20_000)
+    for (const each of all.slice(0, 2)) await each.stop()
+    heal()
+    await world.advance(30_000)
+    expect(await granting(world, [all[2], successor])).toEqual([true, true])
+  })
+
+  it('stays a minority for a newcomer, after the process that it joined has left', async () => {
+    const { world, all } = await deploy(3)
+    world.drop((from, to) => all.slice(1).includes(from) !== all.slice(1).includes(to))
+    await world.advance(20_000)
+    const newcomer = await world.join({ join: [all[0].machine.host] })
+    await all[0].stop()
+    await world.advance(30_000)
+    expect(await granting(world, [newcomer])).toEqual([false])
+  })
+
+  it('lets a newcomer grant nothing if its join has timed out', async () => {
+    const { world, all } = await deploy(2)
+    world.partition(all)
+    const newcomer = await world.join({ bootstrapTimeoutMs: 15_000 })
+    await world.advance(30_000)
+    expect(await granting(world, [newcomer])).toEqual([false])
+    expect(problemOf(newcomer)).toMatch(/without 10\.0\.0\.1\S*, 10\.0\.0\.2.*from `join`/)
+  })
+})
+
+describe('the end of processes, with default options', () => {
+  it.each([2, 3, 5, 9])('never stops the last of %i if it sees the crashes', async (size) => {
+    const { world, all } = await deploy(size)
+    // Among more than six, each process watches only some of the others.
+    for (const each of all.slice(0, -1)) {
+      each.crash()
+      if (size > 5) await world.advance(1_000)
+    }
+    await world.advance(12_000)
+    expect(await granting(world, all.slice(-1))).toEqual([true])
+  })
+
+  it('does not stop the others if hosts die one after another', async () => {
+    const { world, all } = await deploy(5)
+    for (const each of all.slice(0, 3)) {
+      each.powerOff()
+      await world.advance(20_000)
+    }
+    expect(await granting(world, all.slice(3))).toEqual([true, true])
+  })
+
+  describe('if the host of one of two dies', () => {
+    async function halve() {
+      const { world, all } = await deploy(2)
+      all[0].powerOff()
+      await world.advance(60_000)
+      return { world, dead: all[0], survivor: all[1] }
+    }
+
+    it('stops the other, which names the silent process and the ways out', async () => {
+      const { world, survivor } = await halve()
+      const problem = problemOf(survivor)
+      expect(problem).toMatch(/start replacements.*`hearsay forget member-1`.*`minimum: 1`/)
+      expect(survivor.warnings.filter((text) => text === problem)).toHaveLength(1)
+      expect(await granting(world, [survivor])).toEqual([false])
+    })
+
+    it('goes on once a replacement has joined', async () => {
+      const { world, survivor } = await halve()
+      await world.join()
+      await world.advance(15_000)
+      expect(await granting(world, [survivor])).toEqual([true])
+    })
+
+    it('goes on once an operator has told it to forget that process', async () => {
+      const { world, dead, survivor } = await halve()
+      const forget = (name: string) =>
+        world.during(survivor.node.requests.request(survivor.name, FORGET, name))
+      expect(await forget('somebody else')).toBe(false)
+      expect(await forget(dead.name)).toBe(true)
+      expect(await granting(world, [survivor])).toEqual([true])
+    })
+  })
+})
+
+describe('the acceptors', () => {
+  it.each([
+    [{}, 7, 7],
+    [{ minimum: 1 }, 7, 5],
+  ])('with the options %o and %i processes are %i', async (options, size, count) => {
+    const { all } = await deploy(size, options)
+    expect(acceptorsOf(all[0])).toHaveLength(count)
+  })
+})
