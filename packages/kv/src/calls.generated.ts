@@ -5,6 +5,7 @@ export const calls = /* @__PURE__ */ new Calls((text, name) => new KvError(name 
   'KvStore.attach': { list: 'instance', links: 'instance|undefined' },
   'KvStore.close': {},
   'KvStore.delete': { key: 'string', options: { is: 'object|undefined', fields: { ttlMs: 'number', expiresAt: 'number', ifVersion: 'string', ifAbsent: 'boolean', acks: 'number', timeoutMs: 'number', trace: 'boolean', signal: 'AbortSignal' } } },
+  'KvStore.forget': { name: 'string' },
   'KvStore.get': { key: 'string' },
   'KvStore.list': { options: { is: 'object|undefined', fields: { prefix: 'string', limit: 'number', after: 'string' } } },
   'KvStore.off': { name: '"change"|"dropped"|"full"|"spread"|"warning"|"writable"', listener: 'function' },
@@ -17,4 +18,4 @@ export const calls = /* @__PURE__ */ new Calls((text, name) => new KvError(name 
   'openGoExampleStore': { options: { is: 'object|undefined', fields: { storage: 'instance', maxBytes: 'number' } } },
   'openNativeStore': { options: { is: 'object|undefined', fields: { storage: 'instance', maxBytes: 'number', tombstoneLifeMs: 'number', maxSkewMs: 'number', answerMs: 'number', compareMs: 'number' } } },
   'openStorage': { directory: 'string' },
-}, ['KvStore.attach', 'KvStore.close', 'KvStore.delete', 'KvStore.put', 'KvStore.ready'])
+}, ['KvStore.attach', 'KvStore.close', 'KvStore.delete', 'KvStore.forget', 'KvStore.put', 'KvStore.ready'])

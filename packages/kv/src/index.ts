@@ -10,6 +10,7 @@ export type {
   Change,
   Entry,
   EntryHead,
+  ForgetResult,
   KeyPage,
   KeyValueStore,
   KvEventMap,

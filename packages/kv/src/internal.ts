@@ -22,6 +22,7 @@ export { checkFormat } from './storage/format.ts'
 export { openStorageWithProgress } from './storage/open-storage.ts'
 export { reserveDirectory } from './storage/reservation.ts'
 export type { WatchedFiles } from './storage/storage.ts'
+export type { AgentLinks } from './stores/attachment.ts'
 export {
   type BatchEntry,
   type BatchResult,

@@ -55,7 +55,10 @@ export interface WriteOptions {
    * false.
    */
   readonly ifAbsent?: boolean | undefined
-  /** How many other members must store the write before the call resolves. Default: 0. */
+  /**
+   * How many other members must store the write before the call resolves. If this store has a disk,
+   * programs that keep the keys only in memory do not count. Default: 0.
+   */
   readonly acks?: number | undefined
   /** How long to wait for `acks`, in milliseconds, at most 30,000. Default: 2,000. */
   readonly timeoutMs?: number | undefined
@@ -110,6 +113,14 @@ export interface ReadyOptions {
 
 /** `copied`: this member has the keys of all other members. `alone`: no other member has appeared. */
 export type ReadyResult = 'copied' | 'alone'
+
+/** The result of `forget`. */
+export interface ForgetResult {
+  /** Whether any store waited for that member's keys, or any agent listed the member. */
+  readonly wasKnown: boolean
+  /** The members that did not answer within 3 s, and so may still wait. */
+  readonly notTold: readonly string[]
+}
 
 export interface KeyPage {
   /** The entries, sorted by the UTF-8 bytes of their keys. */
@@ -363,8 +374,8 @@ export interface StoreLinks {
 }
 
 /**
- * The basic calls of a store. The stores that you open have the type `KvStore`, which adds `ready`
- * and `close`. Implement this smaller type if you need a stand-in for tests.
+ * The basic calls of a store. The stores that you open have the type `KvStore`, which adds
+ * `ready`, `forget` and `close`. Implement this smaller type if you need a stand-in for tests.
  *
  * When its member leaves or the store is closed, a store first sends its writes to the other
  * members. If the writes do not arrive in time, it emits the warning `unsent`. A native store only
@@ -476,6 +487,13 @@ export interface KvStore extends KeyValueStore, AsyncDisposable {
    * - `ERR_KV_OPTION` if the store is not attached, or `searchMs` or `timeoutMs` is invalid
    */
   ready(options?: ReadyOptions): Promise<ReadyResult>
+
+  /**
+   * Gives up on a member that is gone for good, as `hearsay forget` does. This store and all others
+   * stop waiting for its keys, so `ready` resolves without them. The member can still rejoin.
+   * @throws KvError ERR_KV_CLOSED, or ERR_KV_OPTION if the store is not attached
+   */
+  forget(name: string): Promise<ForgetResult>
 
   /**
    * Closes the store, as `await using` does. It refuses further writes, waits up to 3 s until the

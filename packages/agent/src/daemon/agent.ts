@@ -51,13 +51,9 @@ export interface AgentParts {
    */
   readonly isVisitor?: boolean
   readonly serf?: Serf | undefined
-  /**
-   * Whether Serf's protocol messages are left out of the agent's events. Only `--serf` sets this.
-   * An agent that joins a Serf cluster through `--set`, as earlier releases did, still emits them,
-   * so that its output does not change.
-   */
-  readonly hidesSerfMessages?: boolean
   readonly forgetFailedMs: number
+  /** The addresses in `--join`. `hearsay forget` does not drop them, since a seed may return. */
+  readonly joinAddresses?: readonly string[]
   /**
    * Whether events are also written to the log. This is false if they already appear on the same
    * terminal in readable form.
@@ -200,9 +196,9 @@ export class Agent implements AgentServices, Disposable {
   }
 
   /**
-   * Removes a failed member, or a saved member that has not returned since this agent restarted.
-   * The other agents are asked to remove it too. Resolves with undefined if the member is still in
-   * the cluster, or if no agent that answers lists it.
+   * Removes a member that has failed, has left, or has not returned since this agent restarted, and
+   * stops looking for it. The other members are asked to do the same. Resolves with undefined if
+   * the member is still in the cluster, or if no agent that answers lists it.
    */
   async dismiss(name: string): Promise<DismissedJson | undefined> {
     // A member whose keys we await may be running again without them.
@@ -223,9 +219,20 @@ export class Agent implements AgentServices, Disposable {
   private dismissHere(name: string): boolean {
     const wasAwaited = this.readiness.firstCopy.dismiss(name)
     const wasAbsent = this.problems.absentMembers.dismiss(name)
-    if (!this.failures.dismiss(name) && !wasAbsent) return wasAwaited
+    const wasSought = this.stopSeeking(name)
+    if (!this.failures.dismiss(name) && !wasAbsent && !wasSought) return wasAwaited
     this.saved.remove(name)
-    this.diagnosis.outdate()
+    this.diagnosis.dismissed()
+    return true
+  }
+
+  /** Drops the addresses that lead only to this member. Returns whether there were any. */
+  private stopSeeking(name: string): boolean {
+    const { joinAddresses = [] } = this.parts
+    const dropped = this.list.internal.forget(name, (address) => !joinAddresses.includes(address))
+    if (dropped.length === 0) return false
+    this.unreachedAddresses = this.unreachedAddresses.filter((each) => !dropped.includes(each))
+    this.readiness.isSeeking &&= this.unreachedAddresses.length > 0
     return true
   }
 
@@ -246,7 +253,7 @@ export class Agent implements AgentServices, Disposable {
    * messages must not become events. Some Serf messages even contain gossip keys.
    */
   private isInternal(message: Uint8Array): boolean {
-    if (this.parts.hidesSerfMessages) return isSerfMessage(message)
+    if (this.parts.serf !== undefined) return isSerfMessage(message)
     return this.store.wire === 'go-example' && isGoExampleMessage(message)
   }
 

@@ -96,7 +96,7 @@ export async function withAgent(
       ...parts,
       ...opened,
       inspector: node?.use(Inspector),
-      hidesSerfMessages: configuration.serf,
+      joinAddresses: configuration.join,
     })
     closes.push(() => agent[Symbol.dispose]())
     const search = await CoordinatorSearch.open(configuration, log)

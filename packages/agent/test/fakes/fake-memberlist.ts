@@ -55,6 +55,7 @@ export class FakeMemberlist implements AgentMemberlist {
   joinErrors: { readonly address: string; readonly error: MemberlistError }[] = []
   readonly internal: AgentMemberlist['internal'] = {
     reconnect: async () => true,
+    forget: () => [],
     search: async () => {},
     findMismatch: async () => undefined,
   }

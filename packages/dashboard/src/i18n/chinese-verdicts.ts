@@ -229,8 +229,8 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Compare its clock with the clock of this machine.': '对比它的时间和这里的时间。',
   'Turn on time synchronisation (NTP) on that machine.': '在那台机器上启用时间同步（NTP）。',
   'See which keys take the most space.': '看看哪些键占用了空间。',
-  'Delete some, or start all agents with a higher --kv-max-bytes.':
-    '删除一些，或用更大的 --kv-max-bytes 启动所有 Agent。',
+  'Delete some, or give every store a higher limit: --kv-max-bytes, or maxBytes in a program.':
+    '删除一些，或调高所有存储的上限：Agent 用 --kv-max-bytes，程序用 maxBytes。',
   'If no other member has its keys, save them before it stops.':
     '如果其他成员没有这些键，请在它停止之前先导出。',
   'Restart it. It copies the keys of the members that run.': '重新启动它，它会从在线的成员复制键。',

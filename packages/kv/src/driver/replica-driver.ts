@@ -8,7 +8,7 @@ import type {
   SendToken,
 } from '../replica/effects.ts'
 import { decodeMeta, type ReplicaMeta } from '../replica/meta.ts'
-import type { ReplicaPeer } from '../replica/peers.ts'
+import type { PeerClaims, ReplicaPeer } from '../replica/peers.ts'
 import { Undelivered } from '../replica/repeats.ts'
 import { Replica } from '../replica/replica.ts'
 import { Restoration } from '../replica/restoration.ts'
@@ -51,6 +51,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
    * lost.
    */
   onSourceLost: ((member: string) => void) | undefined
+  /** Receives the events `empty`, to pass them on by gossip. */
+  onEmpty: ((isEmpty: boolean) => void) | undefined
   /** The links' measure of progress, which `start` sets. See `ReplicaEffects.stalledMs`. */
   stalledMs = (_member: string): number => Number.POSITIVE_INFINITY
   private readonly undelivered = new Undelivered()
@@ -114,8 +116,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     this.replica.start(this.instant(), name)
   }
 
-  present(member: string): void {
-    this.replica.memberUp(this.instant(), member)
+  present(member: string, claims?: PeerClaims): void {
+    this.replica.memberUp(this.instant(), member, claims)
   }
 
   absent(member: string): void {
@@ -191,6 +193,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
 
   emit(event: ReplicaEvent): void {
     if (event.type === 'handover') this.endHandover(event.member, event.isComplete)
+    if (event.type === 'empty') this.onEmpty?.(event.isEmpty)
     this.listener?.onEvent(event)
   }
 

@@ -2,7 +2,7 @@ import { kvLimits } from '../limits.ts'
 import type { Spread } from '../store.ts'
 import type { MessageOf } from '../wire/message.ts'
 import { type ReplicaCore, ROUND_MS } from './core.ts'
-import type { ReplicaPeer } from './peers.ts'
+import type { Peers, ReplicaPeer } from './peers.ts'
 import { PendingMap } from './pending-map.ts'
 import { versionText, type Write } from './write.ts'
 
@@ -55,7 +55,7 @@ export class WriteConfirmations {
       startedAt: at.now,
       startedWallMs: at.wallMs,
       isTraced,
-      isForAll: isTraced || acks > peers.pushTargets.length,
+      isForAll: isTraced || needsOthers(peers, acks),
       expected: peers.all.length,
       holders: [],
       isStored: false,
@@ -156,6 +156,12 @@ export class WriteConfirmations {
       this.core.send(peer.name, this.pushOf(writes))
     }
   }
+}
+
+/** Whether too few of the push targets may count for `acks`, while there are other peers to ask. */
+function needsOthers({ all, pushTargets }: Peers, acks: number): boolean {
+  if (all.length === pushTargets.length) return false
+  return acks > pushTargets.filter(({ claims }) => claims.isMapInMemory !== true).length
 }
 
 function hasConfirmed({ holders }: PendingWrite, { name }: ReplicaPeer): boolean {

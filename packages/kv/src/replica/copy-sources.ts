@@ -140,7 +140,7 @@ export class CopySources {
 
   /** Whether we have yet to copy this peer, or to look there for the keys of a lost source. */
   awaits(peer: ReplicaPeer): boolean {
-    return !peer.isCopied || this.isUntried(peer)
+    return !peer.isKnownEmpty && (!peer.isCopied || this.isUntried(peer))
   }
 
   isUntried(peer: ReplicaPeer): boolean {

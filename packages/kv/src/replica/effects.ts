@@ -60,6 +60,8 @@ export type ReplicaEvent =
    */
   | { readonly type: 'dropped'; readonly member: string; readonly writes: readonly Write[] }
   | { readonly type: 'full'; readonly full: boolean }
+  /** The driver should say by gossip that this replica is empty, or stop saying so. */
+  | { readonly type: 'empty'; readonly isEmpty: boolean }
   | { readonly type: 'warning'; readonly warning: KvWarning }
   /** A member has stored one of our writes, or a later write of the same key. */
   | { readonly type: 'confirmed'; readonly write: Write; readonly member: string }

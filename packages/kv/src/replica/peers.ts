@@ -2,9 +2,19 @@ import { kvLimits } from '../limits.ts'
 import { AnswerSize } from './answer-size.ts'
 import type { Write } from './write.ts'
 
+/** What a member says about its replica by gossip, which also works without a link. */
+export interface PeerClaims {
+  readonly isMapInMemory?: boolean | undefined
+  readonly isMapEmpty?: boolean | undefined
+}
+
 /** The state that a replica keeps about one other member. */
 export class ReplicaPeer {
   readonly name: string
+  claims: PeerClaims = {}
+  /** When the peer's last message arrived, or else when the peer appeared. */
+  activeAt = 0
+  isHeard = false
   /**
    * How far the peer's clock is ahead of our monotonic clock. Undefined until it has been measured.
    */
@@ -84,6 +94,11 @@ export class ReplicaPeer {
   constructor(name: string, pushed: number) {
     this.name = name
     this.pushed = pushed
+  }
+
+  /** Whether only gossip tells us about the peer, and says that it has nothing that we could lack. */
+  get isKnownEmpty(): boolean {
+    return !this.isHeard && this.claims.isMapEmpty === true
   }
 
   /** Whether we have caught up with this peer at least once, even if it has written more since. */

@@ -12,7 +12,7 @@ import { announce, isNeeded, ReplicaHandover } from './handover.ts'
 import { IncomingWrites } from './inbox.ts'
 import { LongAbsence } from './long-absence.ts'
 import type { ReplicaMeta } from './meta.ts'
-import { Peers, ReplicaPeer } from './peers.ts'
+import { type PeerClaims, Peers, ReplicaPeer } from './peers.ts'
 import { Pushes } from './pushes.ts'
 import { ReplicaResponder } from './responder.ts'
 import { Restoration } from './restoration.ts'
@@ -33,6 +33,8 @@ const ENDS_PER_WRITE = 4
  */
 const MIN_DEADLINE_MS = 20
 const MAX_DEADLINE_MS = 60_000
+/** A new peer that has sent nothing for this long probably has no link to us. */
+const UNLINKED_MS = 1_000
 
 export interface ReplicaOptions {
   readonly settings: KvSettings
@@ -76,6 +78,7 @@ export class Replica {
    * `MAX_DEADLINE_MS`.
    */
   private readonly deadlinesAt: number[] = []
+  private saysEmpty = false
   private readonly storedCopy: ReplicaMeta['copy']
 
   /** @param meta the stored metadata. Pass the stored entries to `restore` afterwards. */
@@ -127,11 +130,18 @@ export class Replica {
     this.armDeadline(MIN_DEADLINE_MS)
   }
 
-  /** Adds a member as a peer. The driver reports only members that replicate the map. */
-  memberUp(at: Instant, name: string): void {
+  /**
+   * Adds a member as a peer, or updates its claims. The driver reports only members that replicate
+   * the map.
+   */
+  memberUp(at: Instant, name: string, claims: PeerClaims = {}): void {
     this.enter(at)
-    if (name === this.core.name || this.peers.get(name) !== undefined) return
+    const known = this.peers.get(name)
+    if (known !== undefined) known.claims = claims
+    if (name === this.core.name || known !== undefined) return
     const peer = new ReplicaPeer(name, this.pushes.count)
+    peer.claims = claims
+    peer.activeAt = at.now
     this.peers.add(peer)
     this.statuses.ask(peer)
   }
@@ -249,6 +259,8 @@ export class Replica {
       this.core.refuse('unknown-member', from)
       return
     }
+    peer.isHeard = true
+    peer.activeAt = at.now
     this.receive(peer, decoded.message)
     this.armDeadline(MIN_DEADLINE_MS)
   }
@@ -260,6 +272,7 @@ export class Replica {
         this.core.effects.setTimer('round', ROUND_MS)
         this.state.checkRoom()
         this.saveCopy()
+        this.claimEmpty()
         this.comparisons.round()
         this.statuses.round()
         this.confirmations.round()
@@ -286,6 +299,7 @@ export class Replica {
   saved(at: Instant, batch: ReplicaBatch): void {
     this.enter(at)
     this.batches.saved(batch)
+    if (this.saysEmpty) this.claimEmpty()
     const writes = batch.written.map(({ write }) => write)
     this.confirmations.stored(writes)
     this.pushes.add(writes)
@@ -341,6 +355,19 @@ export class Replica {
         this.absence.reported(peer, message)
         return
     }
+  }
+
+  /**
+   * A peer without a link to us would wait for our keys, so we tell it by gossip if we have none. The
+   * claim ends before our first write is acknowledged.
+   */
+  private claimEmpty(): void {
+    const { at, effects } = this.core
+    const isUnlinked = ({ isHeard, activeAt }: ReplicaPeer): boolean =>
+      !isHeard && at.now - activeAt >= UNLINKED_MS
+    const isEmpty = this.state.entries.size === 0 && this.peers.all.some(isUnlinked)
+    if (isEmpty !== this.saysEmpty) effects.emit({ type: 'empty', isEmpty })
+    this.saysEmpty = isEmpty
   }
 
   private fullChanged(isFull: boolean): void {

@@ -2,23 +2,33 @@ import {
   type Member,
   MemberLinks,
   type Memberlist,
-  MemberlistError,
   type MemberlistEvent,
 } from '@hearsay/memberlist'
 import { MAP_HANDLER, type ReplicaDriver } from '../driver/replica-driver.ts'
-import type { StoreLinks } from '../store.ts'
+import type { ForgetResult, StoreLinks } from '../store.ts'
 import type { Listeners } from '../watching/listeners.ts'
+import { answerOperators, forgetEverywhere } from './operators.ts'
 
 /** The `form` that marks a request or response as bytes rather than JSON. */
 const BYTES = 1
 const EMPTY_REPLY = { form: BYTES, data: new Uint8Array() }
+
+/** The store that was attached to each member last. */
+const latest = new WeakMap<Memberlist, ReplicaDriver>()
+
+/** An agent answers the operators' requests itself, and counts for `acks` even without a disk. */
+export type AgentLinks = StoreLinks & { readonly isAgent: true }
+
+export interface Attachment {
+  forget(name: string): Promise<ForgetResult>
+  detach(): Promise<void>
+}
 
 /**
  * Connects a replica to a memberlist. The replica's messages travel as requests over `MemberLinks`.
  * The peer confirms each request with an empty reply, so that we never send faster than it can
  * read.
  * @param given the links to use. If undefined, this function shares the member's links
- * @returns a function that disconnects the replica
  * @throws MemberlistError with the same codes as `MemberLinks.open`
  */
 export async function attach(
@@ -26,7 +36,7 @@ export async function attach(
   list: Memberlist,
   given: StoreLinks | undefined,
   listeners: Pick<Listeners, 'warn'>,
-): Promise<() => Promise<void>> {
+): Promise<Attachment> {
   const links: StoreLinks & Partial<AsyncDisposable> = given ?? (await MemberLinks.open(list))
   const closeOwn = async (): Promise<void> => {
     if (given === undefined) await links[Symbol.asyncDispose]?.()
@@ -38,12 +48,20 @@ export async function attach(
       'This member already has a store, which now stops replicating. Close a store before you attach the next, or give each store its own member.',
     )
   }
+  const isProgram = !('isAgent' in links)
   try {
-    list.announce({ map: true })
+    const isMapInMemory = isProgram && !driver.saver.hasDisk
+    list.internal.announce({ map: true, isMapInMemory, isMapEmpty: false })
   } catch (error) {
     await closeOwn()
     throw error
   }
+  latest.set(list, driver)
+  const mayAnnounce = (): boolean => latest.get(list) === driver && !list.internal.hasStopped
+  driver.onEmpty = (isMapEmpty) => {
+    if (mayAnnounce()) list.internal.announce({ isMapEmpty })
+  }
+  if (isProgram) answerOperators(driver, list, links)
   links.answer(MAP_HANDLER, ({ data }, from) => {
     driver.heard(from, data)
     return EMPTY_REPLY
@@ -57,7 +75,7 @@ export async function attach(
   // agents have no store.
   const updatePeer = ({ name, speaks, local }: Member): void => {
     if (local) return
-    if (speaks?.map && speaks.links !== undefined) driver.present(name)
+    if (speaks?.map && speaks.links !== undefined) driver.present(name, speaks)
     else driver.absent(name)
   }
   const onEvent = (event: MemberlistEvent): void => {
@@ -79,21 +97,13 @@ export async function attach(
   }
   for (const member of list.members) updatePeer(member)
   list.on('event', onEvent)
-  return async () => {
-    list.off('event', onEvent)
-    withdraw(list)
-    await closeOwn()
-  }
-}
-
-/**
- * Announces that this member no longer has a key/value store, so that no other member waits for its
- * keys.
- */
-function withdraw(list: Memberlist): void {
-  try {
-    list.announce({ map: false })
-  } catch (error) {
-    if (!(error instanceof MemberlistError && error.code === 'ERR_CLOSED')) throw error
+  return {
+    forget: (name) => forgetEverywhere(driver, list, links, name),
+    async detach() {
+      list.off('event', onEvent)
+      // Otherwise the other members would wait for this member's keys.
+      if (mayAnnounce()) list.announce({ map: false })
+      await closeOwn()
+    },
   }
 }

@@ -7,6 +7,7 @@ import { kvLimits } from '../limits.ts'
 import type { CopyProgress } from '../replica/copy-machine.ts'
 import type {
   Entry,
+  ForgetResult,
   KeyPage,
   KeyValueStore,
   KvEventMap,
@@ -127,6 +128,13 @@ export abstract class BaseStore implements AsyncDisposable {
     throw new KvError('ERR_KV_OPTION', 'Call store.attach(list) before store.ready().')
   }
 
+  async forget(name: string): Promise<ForgetResult> {
+    this.checkOpen()
+    await this.attaching
+    if (this.member !== undefined) return await this.forgetMember(name)
+    throw new KvError('ERR_KV_OPTION', 'Call store.attach(list) before store.forget().')
+  }
+
   abstract get(key: string): Entry | undefined
 
   put(key: string, value: Uint8Array | string, options: WriteOptions = {}): Promise<WriteResult> {
@@ -237,6 +245,11 @@ export abstract class BaseStore implements AsyncDisposable {
   }
 
   protected abstract connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender>
+
+  /** The Go example's protocol never waits for a member that went away. */
+  protected async forgetMember(_name: string): Promise<ForgetResult> {
+    return { wasKnown: false, notTold: [] }
+  }
 
   /** Stops replicating and closes the storage. It runs after the last writes were handed over. */
   protected abstract stop(): Promise<void>

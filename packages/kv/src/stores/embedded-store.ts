@@ -114,7 +114,7 @@ export class EmbeddedStore {
     send: Send,
     sendOneWay: SendOneWay,
     stalledMs?: (member: string) => number,
-  ): Pick<ReplicaDriver, 'present' | 'absent' | 'heard'> {
+  ): Pick<ReplicaDriver, 'present' | 'absent' | 'heard' | 'onEmpty'> {
     this.sendOneWay = sendOneWay
     this.driver.start(name, send, stalledMs)
     return this.driver

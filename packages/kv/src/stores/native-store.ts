@@ -16,6 +16,7 @@ import { closingOnFailure } from '../storage/closing-on-failure.ts'
 import type { Storage } from '../storage/storage.ts'
 import type {
   Entry,
+  ForgetResult,
   KeyValueStore,
   KvStats,
   KvStore,
@@ -25,7 +26,7 @@ import type {
   WriteResult,
 } from '../store.ts'
 import { Listeners } from '../watching/listeners.ts'
-import { attach } from './attachment.ts'
+import { type Attachment, attach } from './attachment.ts'
 import { BaseStore, type BatchEntry, type BatchResult, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, sharedEntryOf, WrittenPut } from './entries.ts'
@@ -131,7 +132,7 @@ export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Pro
 /** Whether the store has caught up with each of its current peers at least once. */
 export function hasCopiedPeers(store: KeyValueStore): boolean {
   const peers = store instanceof NativeStore ? store.driver.replica.peers.all : []
-  return peers.every(({ isCopied }) => isCopied)
+  return peers.every(({ isCopied, isKnownEmpty }) => isCopied || isKnownEmpty)
 }
 
 /**
@@ -154,7 +155,7 @@ export class NativeStore extends BaseStore implements KvStore {
   readonly driver: ReplicaDriver
   private readonly replica: Replica
   private readonly ackWaiters: AckWaiters
-  private detach: (() => Promise<void>) | undefined
+  private attachment: Attachment | undefined
 
   static {
     calls.guard('KvStore', NativeStore.prototype)
@@ -244,19 +245,23 @@ export class NativeStore extends BaseStore implements KvStore {
       dropped: state.dropped,
       waitingBytes: batches.waitingBytes,
       peers: allPeers.length,
-      peersAhead: allPeers.filter((peer) => !peer.isCaughtUpWith).length,
+      peersAhead: allPeers.filter((peer) => !peer.isCaughtUpWith && !peer.isKnownEmpty).length,
       origins: state.history.size,
       clockErrorMs: clock.errorMs(this.driver.instant()),
     }
   }
 
   protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender> {
-    this.detach = await attach(this.driver, list, links, this.listeners)
+    this.attachment = await attach(this.driver, list, links, this.listeners)
     return {
       isRelayed: true,
       peers: () => this.replica.peers.all.map(({ name }) => name),
       handOver: (member) => this.driver.handOver(member),
     }
+  }
+
+  protected override forgetMember(name: string): Promise<ForgetResult> {
+    return this.attachment?.forget(name) ?? super.forgetMember(name)
   }
 
   copyProgress(): CopyProgress {
@@ -268,7 +273,7 @@ export class NativeStore extends BaseStore implements KvStore {
   }
 
   protected async stop(): Promise<void> {
-    await this.detach?.()
+    await this.attachment?.detach()
     await this.driver.close()
     this.ackWaiters.close()
   }
@@ -318,17 +323,30 @@ export class NativeStore extends BaseStore implements KvStore {
     }
     if (outcome === 'timeout') {
       const who = holders.length === 0 ? 'none' : holders.join(', ')
-      const peers = this.replica.peers.all.length
-      const present = `${peers} other ${peers === 1 ? 'member' : 'members'} with a store`
-      const cause = peers < acks ? ` This member sees ${present}, which is too few.` : ''
       throw new KvError(
         'ERR_KV_ACKS',
         `"${key}" was written and is being replicated, but got ${holders.length} of the ${acks} requested ` +
-          `confirmations within ${timeoutMs} ms: ${who}.${cause}`,
+          `confirmations within ${timeoutMs} ms: ${who}.${this.shortageText(acks)}`,
         { key, version, acks, holders },
       )
     }
     return { version, existed: current !== undefined, holders }
+  }
+
+  /** A copy that ends with its program is no substitute for the disk that this store's users expect. */
+  private countsForAcks(member: string): boolean {
+    const { hasDisk } = this.driver.saver
+    return !hasDisk || this.replica.peers.get(member)?.claims.isMapInMemory !== true
+  }
+
+  /** Returns a sentence to append if too few members count for `acks`, even if all confirm. */
+  private shortageText(acks: number): string {
+    const { all } = this.replica.peers
+    const peers = all.filter(({ name }) => this.countsForAcks(name)).length
+    if (peers >= acks) return ''
+    const present = `${peers} other ${peers === 1 ? 'member' : 'members'} with a store`
+    const others = peers < all.length ? ' (programs without a disk do not count)' : ''
+    return ` This member sees ${present}${others}, which is too few.`
   }
 
   /** Throws unless the store can accept this write now. Returns the options with their defaults. */
@@ -387,11 +405,12 @@ export class NativeStore extends BaseStore implements KvStore {
         this.listeners.warn(event.warning.code, event.warning.text)
         return
       case 'confirmed':
-        this.ackWaiters.confirmed(event.write, event.member)
+        if (this.countsForAcks(event.member)) this.ackWaiters.confirmed(event.write, event.member)
         return
       case 'spread':
         this.listeners.enqueue('spread', event.spread)
         return
+      case 'empty':
       case 'receipt':
       case 'handover':
         return

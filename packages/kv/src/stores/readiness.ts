@@ -87,7 +87,7 @@ function obstacleText(phase: CopyPhase, awaited: readonly string[]): string {
     return 'it is still waiting for other members to appear. Allow more time.'
   const advice =
     phase === 'interrupted'
-      ? 'No running member has the rest. If that data is gone for good, catch this error and go on without it.'
+      ? 'No running member has the rest. If that data is gone for good, call store.forget(name), or run `hearsay forget NAME`.'
       : 'Check that those members run and that their ports are open, or allow more time.'
   return `it has not copied all keys of ${namesText(awaited)}. ${advice}`
 }

@@ -91,6 +91,18 @@ test.each([
   expect(codes).toEqual(expected)
 })
 
+test('Closing a replaced store leaves its successor replicating', { tags: 'slow' }, async () => {
+  const [a, b, second] = [await member('a'), await member('b'), await openNativeStore()]
+  open.push(second)
+  second.on('warning', () => {})
+  await a.store.attach(a.list)
+  await second.attach(a.list)
+  await a.store.close()
+  await b.store.attach(b.list)
+  await b.list.join([`127.0.0.1:${a.list.bound.port}`])
+  expect((await b.store.put('key', 'value', { acks: 1, timeoutMs: 10_000 })).holders).toEqual(['a'])
+})
+
 test.each(['close', 'shutdown'])(
   'A store that shares the links sends its last writes if it closes after list.%s()',
   { tags: 'slow' },

@@ -16,12 +16,13 @@ export function virtualHosts() {
     await cluster[Symbol.asyncDispose]()
   })
 
-  async function start(number, opening, options = {}) {
+  async function start(number, opening, { isAgent = false, ...options } = {}) {
     const [name, store, answers] = [`host${number}`, await opening, new Map()]
     const at = { host: `10.0.0.${number}`, port: 7946 }
     const list = await cluster.start(name, { ...lan(), ...options, at, delegate: store.delegate })
     list.announce({ links: { port: 8946, lowest: 1, highest: 1, isStuck: false } })
     await store.attach(list, {
+      ...(isAgent && { isAgent }),
       answer: (request, answer) => answers.set(request, answer),
       ask: async (to, request, content) => {
         await new Promise((resolve) => setTimeout(resolve, 100))

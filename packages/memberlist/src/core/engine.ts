@@ -174,6 +174,11 @@ export class Engine {
     this.core.sync.dismiss(name)
   }
 
+  /** Stops trying to reconnect to a member, and to join these addresses. */
+  forget(name: string, addresses: readonly string[]): void {
+    this.core.sync.forget(name, addresses)
+  }
+
   /**
    * Reports that a join attempt has ended or, with `isStalled`, that it is taking long. If we still
    * know no other live member, this schedules a retry.

@@ -1,5 +1,8 @@
+import { isGone } from '../core/index.ts'
+import type { Optional } from '../optional.ts'
 import type { Endpoint, Transport } from '../transport/transport.ts'
 import { UdpTcpTransport } from '../transport/udp-tcp.ts'
+import type { Speaks } from '../wire/speaks.ts'
 import { bytesFromText } from '../wire/text.ts'
 import type { JoinOutcome, JoinResult } from './join/join.ts'
 import type { FormerMember } from './join/join-rule.ts'
@@ -10,6 +13,7 @@ import type { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { Messages } from './messaging/messages.ts'
 import type { UnfinishedWork } from './messaging/unfinished.ts'
+import { announce } from './metadata.ts'
 import type { MemberlistNode } from './node.ts'
 import type { SharedLinks } from './requests/shared-links.ts'
 
@@ -84,6 +88,15 @@ export interface MemberlistInternals {
    * Stops trying to reconnect to a Go member that has left for good. That member may still join us.
    */
   dismiss(name: string): void
+  /**
+   * Stops looking for a member that is gone for good. That member may still join us. It does nothing
+   * while the member runs.
+   * @param mayDrop decides about each join address that leads only to this member
+   * @returns the addresses that we no longer try
+   */
+  forget(name: string, mayDrop: (address: string) => boolean): string[]
+  /** Like `list.announce`, but also takes the fields of `Speaks` that are not public. */
+  announce(speaks: Optional<Speaks>): void
   /** Looks for proof that a join has failed because of the key or the label. Never rejects. */
   findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined>
   /**
@@ -160,6 +173,17 @@ export function createInternals(
     dismiss(name) {
       joiner.seeds.dismiss(name)
       node.engine.dismiss(name)
+    },
+    forget(name, mayDrop) {
+      const member = node.engine.member(bytesFromText(name))
+      if (member !== undefined && !isGone(member.state)) return []
+      const dropped = joiner.seeds.forget(name, mayDrop)
+      node.engine.forget(name, dropped)
+      return dropped
+    },
+    announce(speaks) {
+      leaving.checkPresent()
+      announce(node, speaks)
     },
     findMismatch: (outcome) => findMismatch(node, outcome),
     roam: () => node.roaming.start(),

@@ -28,7 +28,7 @@ import { Joiner } from './join/joiner.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { bytesOf, checkedAddress, nameOf, type Target, unknownMember } from './messaging/target.ts'
-import { announce, updateOwnMeta } from './metadata.ts'
+import { updateOwnMeta } from './metadata.ts'
 import { MemberlistNode } from './node.ts'
 import { defaultMemberEnvironment, type MemberEnvironment } from './setup/environment.ts'
 import type { CreateOptions } from './setup/options.ts'
@@ -450,8 +450,7 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   announce(speaks: Optional<Speaks>): void {
-    this.leaving.checkPresent()
-    announce(this.node, speaks)
+    this.internal.announce(speaks)
   }
 
   /**

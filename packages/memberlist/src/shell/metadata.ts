@@ -18,7 +18,7 @@ export async function updateOwnMeta(
   checkTimeout(timeoutMs)
   const doing = 'Gossiping the new metadata'
   if (signal?.aborted) throw abortedError(signal, doing)
-  node.engine.updateMeta(node.clock.now(), joinMeta(bytes, speaks))
+  node.engine.updateMeta(node.clock.now(), joinMeta(bytes, speaks, metaRoom(node.prepared)))
   let endWait: (() => void) | undefined
   const gossiped = new Promise<void>((resolve) => (endWait = node.engine.awaitMeta(resolve)))
   const timeoutText = `The new metadata is set, but gossiping it did not finish within ${timeoutMs} ms. It continues to spread.`

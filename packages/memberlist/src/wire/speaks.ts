@@ -6,6 +6,7 @@ import { copyBytes } from './span.ts'
  *
  *     metadata = the application's bytes, then the record
  *     record   = ff 80           only if the application set no metadata
+ *                map state u8    only if the length is odd
  *                store tag u16   only if flag 8 is set
  *                flags u8
  *                versions u8     of its links: lowest << 4 | highest, or 0 without links
@@ -16,6 +17,7 @@ import { copyBytes } from './span.ts'
  * Flag 1 means that the application's thread is unresponsive. Flag 2 means that the member keeps
  * the replicated map of `@hearsay/kv`. Flag 4 is set if the member has links. The upper four bits
  * identify its kind of lease store, and the store tag is a hash that identifies the store itself.
+ * In the map state, 1 means that the map is only in a program's memory, and 2 that it is empty.
  * The record is read from its end, so new fields go in front.
  *
  * Go programs forward the metadata unchanged. Serf reads metadata that begins with ff as tags, and
@@ -24,6 +26,10 @@ import { copyBytes } from './span.ts'
 export interface Speaks {
   /** Whether the member keeps the replicated map of `@hearsay/kv`. */
   readonly map: boolean
+  /** @internal Whether the member is a program, not an agent, that keeps the map only in memory. */
+  readonly isMapInMemory?: boolean | undefined
+  /** @internal Whether the member says that its map is empty, because some peer cannot ask it. */
+  readonly isMapEmpty?: boolean | undefined
   /**
    * How to open a link (hearsay's long-lived connection between two members) to this member, or
    * undefined if it accepts no links.
@@ -60,6 +66,8 @@ const DOUBTS_VERDICTS = 4
 const HAS_STORE_TAG = 8
 const STORE_USE_SHIFT = 4
 const STORE_TAG_BYTES = 2
+const MAP_IN_MEMORY = 1
+const MAP_EMPTY = 2
 const MARK = [0xf5, 0x68, 0x6c]
 /** The size of the fixed fields in an encoded `Speaks` record: flags, versions and port. */
 const FIELDS = 4
@@ -97,8 +105,11 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
     ...(hasTag && { storeTag: (bytes[tagAt] << 8) | bytes[tagAt + 1] }),
   }
   const links = { port, lowest: versions >> 4, highest: versions & 15, isStuck, ...ofToolkit }
+  const mapState = length % 2 === 1 ? bytes[(hasTag ? tagAt : start) - 1] : 0
   const speaks = Object.freeze({
     map: (flags & KEEPS_MAP) !== 0,
+    ...((mapState & MAP_IN_MEMORY) !== 0 && { isMapInMemory: true }),
+    ...((mapState & MAP_EMPTY) !== 0 && { isMapEmpty: true }),
     links: port === 0 ? undefined : Object.freeze(links),
   })
   return { meta: bytes.subarray(0, end - length), speaks }
@@ -106,7 +117,8 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
 
 /**
  * Appends the `Speaks` record, if there is one, to the application's metadata.
- * @param room the maximum total size. The store tag is omitted if it would exceed that.
+ * @param room the maximum total size. The map state, and then the store tag, are omitted if they
+ * would exceed that.
  */
 export function joinMeta(
   meta: Uint8Array,
@@ -114,12 +126,16 @@ export function joinMeta(
   room = Number.POSITIVE_INFINITY,
 ): Uint8Array {
   if (speaks === undefined) return copyBytes(meta)
-  const { map, links } = speaks
+  const { map, isMapInMemory, isMapEmpty, links } = speaks
   const { port = 0, storeUse = 0, storeTag } = links ?? {}
   const front = meta.length === 0 ? [...NO_TAGS] : []
   const fits = meta.length + front.length + STORE_TAG_BYTES + SPEAKS_BYTES <= room
   const hasTag = storeTag !== undefined && fits
-  if (hasTag) front.push(storeTag >> 8, storeTag & 0xff)
+  const tag = hasTag ? [storeTag >> 8, storeTag & 0xff] : []
+  const mapState = (isMapInMemory ? MAP_IN_MEMORY : 0) | (isMapEmpty ? MAP_EMPTY : 0)
+  const hasRoom = meta.length + front.length + tag.length + SPEAKS_BYTES < room
+  if (map && mapState !== 0 && hasRoom) front.push(mapState)
+  front.push(...tag)
   const ofLinks = links === undefined ? 0 : DOUBTS_VERDICTS | (links.isStuck ? IS_STUCK : 0)
   const ofStore = (storeUse << STORE_USE_SHIFT) | (hasTag ? HAS_STORE_TAG : 0)
   const flags = (map ? KEEPS_MAP : 0) | ofLinks | ofStore

@@ -36,6 +36,7 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
     (member, data) => requests.send(member, MAP_HANDLER, data),
     (member) => requests.stalledMs(member),
   )
+  replica.onEmpty = (isEmpty) => membership.announceEmptyMap(isEmpty)
   // Flush map writes before other messages, so that a write arrives before any message that refers
   // to it.
   pubsub.beforeSend = () => store.flush()

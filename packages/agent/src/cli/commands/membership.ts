@@ -62,8 +62,10 @@ export const leave = clientCommand({
 
 export const forget = clientCommand({
   description:
-    'Agents show a failed member until it comes back, and also a saved member that has been absent since their restart. If the member is gone for good, this command removes it from all agents. It can still rejoin later.',
-  operands: [{ form: '<member>', meaning: 'the name of a member that failed or is absent' }],
+    'Agents show a failed member until it comes back, and also a saved member that has been absent since their restart. If the member is gone for good, this command removes it from all agents. They stop contacting its address, unless that is in their --join, and stop waiting for its keys. It can still rejoin later.',
+  operands: [
+    { form: '<member>', meaning: 'the name of a member that has failed, has left or is absent' },
+  ],
   examples: [
     ['hearsay forget node-2', 'node-2 is not coming back'],
     ['hearsay forget node-2 --http 127.0.0.1:4002', 'remove it through another agent'],

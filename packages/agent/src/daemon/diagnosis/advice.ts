@@ -313,7 +313,9 @@ export const steps = {
   ],
   storeFull: (): Step[] => [
     step('See which keys take the most space.', 'hearsay kv list'),
-    step('Delete some, or start all agents with a higher --kv-max-bytes.'),
+    step(
+      'Delete some, or give every store a higher limit: --kv-max-bytes, or maxBytes in a program.',
+    ),
   ],
   store: (path: string | undefined, info: MemberInfo): Step[] => [
     step(

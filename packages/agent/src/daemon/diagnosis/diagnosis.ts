@@ -151,6 +151,15 @@ export class Diagnosis implements Disposable {
   }
 
   /**
+   * Forgets the hosts that had another key or label, because a dismissed member may have been one of
+   * them. A host that keeps sending is reported again with its next warning.
+   */
+  dismissed(): void {
+    this.reporter.keyMismatches.clear()
+    this.outdate()
+  }
+
+  /**
    * Returns the diagnosed faults (verdicts) for callers that poll, such as Prometheus. The larger
    * the cluster, the longer the result is cached.
    */

@@ -44,6 +44,10 @@ export class KeyMismatches {
     })
   }
 
+  clear(): void {
+    this.known.clear()
+  }
+
   private onEvent(event: MemberlistEvent): void {
     if (event.type !== 'warning') return
     const kind = kinds[event.code]

@@ -34,7 +34,7 @@ export class Reporter implements Disposable {
   readonly changes: MemberChangeLog
   private readonly nameConflicts: NameConflicts
   private readonly parts: ReporterParts
-  private readonly keyMismatches: KeyMismatches
+  readonly keyMismatches: KeyMismatches
   private readonly tcpOnly: TcpOnly
   private readonly delay = new EventLoopDelay()
   private readonly startedAt = performance.now()

@@ -1,4 +1,4 @@
-import type { StoreLinks } from '@hearsay/kv'
+import type { AgentLinks } from '@hearsay/kv/internal'
 import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
 import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import {
@@ -114,8 +114,9 @@ export function peersOf(
 }
 
 /** Adapts `Peers` to the key/value store, which sends its replication messages as requests. */
-export function storeLinks(peers: Peers): StoreLinks {
+export function storeLinks(peers: Peers): AgentLinks {
   return {
+    isAgent: true,
     answer: (name, answer) => {
       peers.answer(name, bytes, (data, from) => answer({ form: BYTES, data }, from).data)
     },

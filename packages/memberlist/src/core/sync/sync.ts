@@ -226,6 +226,11 @@ export class Sync {
     if (member !== undefined && !isHearsayIncarnation(member.incarnation)) this.failed.delete(name)
   }
 
+  forget(name: string, addresses: readonly string[]): void {
+    this.failed.delete(name)
+    this.joinAddresses = this.joinAddresses.filter((address) => !addresses.includes(address))
+  }
+
   memberIsBackOrLeft(record: NodeRecord): void {
     // Check the size first, because reading `name.text` allocates a string that stays cached.
     if (this.failed.size > 0) this.failed.delete(record.name.text)

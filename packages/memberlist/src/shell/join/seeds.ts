@@ -262,6 +262,25 @@ export class Seeds {
     }
   }
 
+  /** See `MemberlistInternals.forget`. */
+  forget(name: string, mayDrop: (address: string) => boolean): string[] {
+    const seeds = [...this.byEndpoint]
+    const leadsOnlyThere = (address: string): boolean => {
+      const own = seeds.filter(([, seed]) => seed.address === address)
+      const isVacated = own.length > 0 && own.every(([, { former }]) => former === name)
+      return isVacated || address.startsWith(`${name}/`)
+    }
+    const dropped = [...this.listedUntil.keys()].filter(leadsOnlyThere).filter(mayDrop)
+    for (const address of dropped) this.listedUntil.delete(address)
+    for (const [key, { address }] of seeds) {
+      if (dropped.includes(address)) this.byEndpoint.delete(key)
+    }
+    for (const [key, { member }] of this.departures) {
+      if (member.name === name && this.departures.delete(key)) dropped.push(`${name}/${key}`)
+    }
+    return dropped
+  }
+
   isDismissed(endpoint: Endpoint): boolean {
     return this.at(endpoint)?.go?.isDismissed === true
   }

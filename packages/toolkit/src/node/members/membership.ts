@@ -239,6 +239,10 @@ export class Membership {
     )
   }
 
+  announceEmptyMap(isEmpty: boolean): void {
+    this.thread.send({ type: 'empty-map', isEmpty })
+  }
+
   announceStore(store: StoreAnnouncement): void {
     this.thread.send({ type: 'use-store', store })
   }

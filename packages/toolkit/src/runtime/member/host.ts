@@ -117,6 +117,10 @@ export class MemberHost {
         this.store = { ...this.store, ...message.store }
         if (!this.isLeaving) this.announce()
         return
+      case 'empty-map':
+        if (this.list?.internal.hasStopped === false)
+          this.list.internal.announce({ isMapEmpty: message.isEmpty })
+        return
       case 'join': {
         const { id, addresses } = message
         const report = await (addresses === 'search'
@@ -249,7 +253,8 @@ export class MemberHost {
     const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck, ...this.store }
     // `map: true` tells the peers that this process keeps a replica of the maps. A `Memberlist`
     // that the caller supplied sets this flag itself, if it has a replica.
-    this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
+    const ofMaps = this.given === undefined && { map: true, isMapInMemory: true }
+    this.list?.internal.announce({ links, ...ofMaps })
   }
 }
 

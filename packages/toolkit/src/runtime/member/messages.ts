@@ -183,6 +183,7 @@ export type ToMember =
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'use-store'; readonly store: StoreAnnouncement }
+  | { readonly type: 'empty-map'; readonly isEmpty: boolean }
   | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] | 'search' }
   | Leave
   /**

@@ -41,7 +41,8 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'DELETE /v1/members/{name}',
-      summary: 'Dismiss a member that failed: no agent shows it any more, until it comes back',
+      summary:
+        'Dismiss a member that is gone: no agent shows it or looks for it any more, until it comes back',
       answer: { description: 'This agent has dismissed the member', json: dismissedSchema },
       problems: { 409: 'The member has not failed' },
       handle: async ({ parameters: { name = '' } }) => {

@@ -1,0 +1,99 @@
+// A store inside a program answers two of the agents' requests, so that `hearsay doctor`, `hearsay
+// keys` and `hearsay forget` reach it. `daemon/diagnosis/report.ts` of the agent defines the report.
+import { Buffer } from 'node:buffer'
+import type { Memberlist } from '@hearsay/memberlist'
+import { keyId } from '@hearsay/memberlist/internal'
+import type { ReplicaDriver } from '../driver/replica-driver.ts'
+import type { ForgetResult, StoreLinks } from '../store.ts'
+import { namesText } from './names-text.ts'
+
+const REPORT = 'hearsay:sees'
+const DISMISS = 'hearsay:dismiss'
+const DISMISS_MS = 3_000
+/** The `form` of a payload that is a JSON array with one value. */
+const JSON_ARRAY = 0
+/** A copy that has received nothing for this long is a definite fault. */
+const STALLED_MS = 15_000
+/** The report's limits on its lists and texts. */
+const MAX_KNOWN = 256
+const MAX_SEEN = 4_096
+const MAX_TEXT = 1_024
+
+export function answerOperators(driver: ReplicaDriver, list: Memberlist, links: StoreLinks): void {
+  links.answer(REPORT, () => jsonOf(reportOf(driver, list)))
+  links.answer(DISMISS, ({ data }) => {
+    const name = valueIn(data)
+    return jsonOf(typeof name === 'string' && forgetHere(driver, list, name))
+  })
+}
+
+/** Gives up on a member here and at every other store. */
+export async function forgetEverywhere(
+  driver: ReplicaDriver,
+  list: Memberlist,
+  links: StoreLinks,
+  name: string,
+): Promise<ForgetResult> {
+  const wasKnown = forgetHere(driver, list, name)
+  const peers = driver.replica.peers.all.map((peer) => peer.name)
+  const answers = await Promise.all(
+    peers.map((peer) => links.ask(peer, DISMISS, jsonOf(name), DISMISS_MS)),
+  )
+  return {
+    wasKnown: wasKnown || answers.some((answer) => answer && valueIn(answer.data) === true),
+    notTold: peers.filter((_, index) => answers[index] === undefined),
+  }
+}
+
+function forgetHere(driver: ReplicaDriver, list: Memberlist, name: string): boolean {
+  // The program's join addresses are its configuration, so they all stay.
+  list.internal.forget(name, () => false)
+  return driver.forget(name)
+}
+
+function reportOf(driver: ReplicaDriver, list: Memberlist): object {
+  const now = Date.now()
+  const { allMembers, keyring } = list
+  const { refusal } = driver.saver
+  const text = refusal?.message ?? 'It holds as much as the option maxBytes of its program allows.'
+  const isRefusing = refusal !== undefined || driver.replica.state.isFull
+  return {
+    now,
+    sees: allMembers
+      .filter(({ state }) => state !== 'alive')
+      .slice(0, MAX_SEEN)
+      .map(({ name, state, since }) => ({ name, state, sinceMs: Math.max(0, now - since) })),
+    knows: allMembers.length <= MAX_KNOWN ? allMembers.map(({ name }) => name) : undefined,
+    keyIds: keyring?.keys.map(keyId),
+    store: isRefusing ? { isFull: !refusal, text: text.slice(0, MAX_TEXT) } : undefined,
+    problems: problemsOf(driver).map((each) => ({ ...each, text: each.text.slice(0, MAX_TEXT) })),
+  }
+}
+
+function problemsOf(driver: ReplicaDriver) {
+  const at = driver.instant()
+  const { peers, sources, state } = driver.replica
+  const { awaited, lost } = driver.replica.copyProgress(at)
+  if (awaited.length > 0) {
+    // A full store cannot catch up, and is reported as full.
+    if (state.isFull) return []
+    const idleMs = at.now - Math.max(...awaited.map((name) => peers.get(name)?.activeAt ?? 0))
+    const text = `Its store has not caught up with ${namesText(awaited)}. If that lasts, check that it reaches their link ports by TCP.`
+    return [{ code: 'store-behind', text, isCertain: idleMs >= STALLED_MS, isUnready: true }]
+  }
+  if (lost.length === 0 || !sources.isWaiting) return []
+  const text = `Bring back ${namesText(lost)} with the data. If that data is gone for good, run \`hearsay forget ${lost[0]}\`, and import a backup.`
+  return [{ code: 'kv-copy-interrupted', text, isCertain: true }]
+}
+
+function jsonOf(value: unknown) {
+  return { form: JSON_ARRAY, data: Buffer.from(JSON.stringify([value])) }
+}
+
+function valueIn(data: Uint8Array): unknown {
+  try {
+    return (JSON.parse(Buffer.from(data).toString()) as unknown[])[0]
+  } catch {
+    return undefined
+  }
+}
