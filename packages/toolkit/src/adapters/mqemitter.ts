@@ -2,7 +2,6 @@ import mqemitter from 'mqemitter'
 import { HearsayError } from '../common/errors.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Relay } from './channel/relay.ts'
-import { withBuffers } from './channel/with-buffers.ts'
 import { BrokerClients, Brokers } from './mqemitter/clients.ts'
 import { checkHost } from './support/check-host.ts'
 import { internalsOf } from './support/internals.ts'
@@ -35,7 +34,7 @@ export function hearsayEmitter(
       node.use(Brokers).all.add(clients)
       if (node.isClosed) clients.disconnect()
     },
-    receive: (message) => emit(withBuffers(message)),
+    receive: (message) => emit(message),
   })
   return Object.assign(emitter, {
     emit(message: Message, callback?: (error?: Error) => void) {

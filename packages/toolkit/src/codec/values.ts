@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
+import { ownBuffer } from '@hearsay/memberlist/internal'
 import { type Content, type Messages, PARSED } from '@hearsay/memberlist/links'
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { HearsayError, messageOf } from '../common/errors.ts'
@@ -48,7 +49,7 @@ const emptied = [Map, Set, WeakMap, WeakSet, Promise, RegExp, Error, ArrayBuffer
  */
 export function encodeValue(value: unknown, anyNumber = false): Encoded {
   const piece = encodePiece(value, anyNumber)
-  if (piece.form === BYTES) return { form: BYTES, data: copyOf(piece.data) }
+  if (piece.form === BYTES) return { form: BYTES, data: new Uint8Array(piece.data) }
   return piece.form === MARKED_VALUES ? withAttachments(piece.text, []) : piece
 }
 
@@ -79,7 +80,7 @@ export function decodeValues(messages: Messages): unknown[] | undefined {
   if (form === JSON_VALUES || form === MARKED_VALUES) return decodeJson(messages)
   const { data } = messages
   if (typeof data === 'string') return undefined
-  if (form === BYTES) return count === 1 ? [copyOf(data)] : undefined
+  if (form === BYTES) return count === 1 ? [ownBuffer(data)] : undefined
   if (form === MARKED_JSON) return count === 1 ? decodeMarked(data) : undefined
   return form === BYTES_LIST ? readByteArrays(new ByteReader(data), count) : undefined
 }
@@ -126,16 +127,8 @@ function decodeMarked(data: Uint8Array): unknown[] | undefined {
 
 function readByteArrays(reader: ByteReader, count: number): Uint8Array[] | undefined {
   const all: Uint8Array[] = []
-  while (all.length < count && !reader.failed) all.push(copyOf(reader.bytes(reader.left)))
+  while (all.length < count && !reader.failed) all.push(ownBuffer(reader.bytes(reader.left)))
   return reader.failed ? undefined : all
-}
-
-/**
- * Copies the bytes into a new ArrayBuffer, so that the application may use or transfer the result's
- * `buffer`.
- */
-function copyOf(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(bytes)
 }
 
 /**

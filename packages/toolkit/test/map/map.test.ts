@@ -42,7 +42,7 @@ describe('a map', () => {
     const [one, two] = [await join('one'), await join('two')]
     const [here, there] = [one.map('m'), two.map('m')]
     expect(one.map('m')).toBe(here)
-    const value = { at: new Date(5), count: 7n, bytes: Uint8Array.of(1, 2), text: '\0', no: null }
+    const value = { at: new Date(5), count: 7n, bytes: Buffer.of(1, 2), text: '\0', no: null }
     const heard = change(there, 'k')
     const told = change(here, 'k')
     const writing = here.set('k', value)

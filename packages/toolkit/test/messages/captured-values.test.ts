@@ -7,8 +7,8 @@ import { virtualCluster } from '../adapters/virtual.ts'
 
 it.each([
   ['an object', () => ({ rooms: ['a'] }), (value) => value.rooms.push(new Set())],
-  ['bytes', () => Uint8Array.of(1), (value) => value.fill(2)],
-  ['nested bytes', () => ({ bytes: Uint8Array.of(1) }), (value) => value.bytes.fill(2)],
+  ['bytes', () => Buffer.of(1), (value) => value.fill(2)],
+  ['nested bytes', () => ({ bytes: Buffer.of(1) }), (value) => value.bytes.fill(2)],
 ])(
   'changing %s right after a call to publish(), set(), ask() or track() does not affect what is sent',
   { tags: 'slow' },

@@ -44,12 +44,13 @@ it('the outbox sends the first message of an event loop turn to peers immediatel
 it('messages of any topic, encoding and size keep their order, and are delivered locally in a later event loop turn', {
   tags: 'slow',
 }, async () => {
+  const bytes = fc.uint8Array().map((each) => Buffer.from(each))
   const value = fc.oneof(
     fc.nat(),
     fc.bigInt(),
     fc.record({ at: fc.date() }),
-    fc.tuple(fc.uint8Array()),
-    fc.uint8Array(),
+    fc.tuple(bytes),
+    bytes,
     fc.constantFrom(20_000, 40_000).map((size) => 'x'.repeat(size)),
   )
   await fc.assert(

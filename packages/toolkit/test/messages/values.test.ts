@@ -38,7 +38,7 @@ const { value } = fc.letrec((tie) => ({
     fc.constant(null),
     fc.bigInt(),
     fc.date(),
-    fc.uint8Array({ maxLength: 20 }),
+    fc.uint8Array({ maxLength: 20 }).map((bytes) => Buffer.from(bytes)),
     fc.array(tie('value'), { maxLength: 4 }),
     fc.dictionary(fc.string(), tie('value'), { maxKeys: 4, noNullPrototype: true }),
   ),
@@ -53,10 +53,10 @@ describe('a published value', () => {
     )
   })
 
-  it('arrives as a Uint8Array if it is a Buffer', () => {
-    expect(travel(Buffer.from('ab'), { bytes: Buffer.from('c') })).toEqual([
-      [Uint8Array.of(97, 98)],
-      [{ bytes: Uint8Array.of(99) }],
+  it('arrives as a Buffer if it is a Uint8Array', () => {
+    expect(travel(Uint8Array.of(97, 98), { bytes: Uint8Array.of(99) })).toEqual([
+      [Buffer.from('ab')],
+      [{ bytes: Buffer.from('c') }],
     ])
   })
 

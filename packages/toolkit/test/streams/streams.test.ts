@@ -71,13 +71,13 @@ describe('a stream', () => {
     tags: 'slow',
   }, async () => {
     const { all } = await deploy(2)
-    const value = { at: new Date(5), bytes: new Uint8Array([1]), big: 2n, text: '\0"é' }
+    const value = { at: new Date(5), bytes: Buffer.of(1), big: 2n, text: '\0"é' }
     await answers(all[0]).start('rich', function* () {
       const changing = [1]
       yield* [value, new Uint8Array([7]), null, changing]
       changing.push(2)
     })
-    expect((await readAll(all[1], 'rich')).data).toEqual([value, new Uint8Array([7]), null, [1]])
+    expect((await readAll(all[1], 'rich')).data).toEqual([value, Buffer.of(7), null, [1]])
     await answers(all[0]).start('many', async () => upTo(5_000))
     expect((await readAll(all[1], 'many')).data).toEqual(upTo(5_000))
   })

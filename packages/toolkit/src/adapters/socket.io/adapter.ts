@@ -17,7 +17,6 @@ import { HearsayError, messageOf } from '../../common/errors.ts'
 import { every } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import { Channel, type SubscribeOptions } from '../channel/channel.ts'
-import { withBuffers } from '../channel/with-buffers.ts'
 import { attempt } from '../support/attempt.ts'
 import { checkHost } from '../support/check-host.ts'
 import { internalsOf } from '../support/internals.ts'
@@ -291,7 +290,7 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     try {
       const servers = internalsOf(cluster).presence(name, { graceMs: 0 })
       stops.push(this.all.subscribe((message) => this.receive(message), gaps))
-      stops.push(this.answers.subscribe((answer) => this.onResponse(withBuffers(answer))))
+      stops.push(this.answers.subscribe((answer) => this.onResponse(answer)))
       stops.push(servers.track(this.uid, null))
       stops.push(
         servers.on('change', ({ joined, left }) => {
@@ -336,7 +335,7 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
 
   private receive(message: Message): void {
     if (message.uid === this.uid) return
-    if (message.type === SESSION) this.recovery?.adopt(withBuffers(message.data))
+    if (message.type === SESSION) this.recovery?.adopt(message.data)
     else if (message.type === MessageType.BROADCAST && message.data.requestId === undefined) {
       const { packet, opts, sequence } = message.data as Broadcast
       this.deliver(packet, toOptions(opts), message.uid, sequence)
@@ -350,7 +349,7 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
       }
       this.publishResponse(message.uid, { type: MessageType.FETCH_SOCKETS_RESPONSE, data })
     } else {
-      this.onMessage(withBuffers(message))
+      this.onMessage(message)
       // Socket.IO has just marked the sender as a live server, as it does for every message. Undo
       // that if the cluster does not list the sender, which may have exited.
       if (!this.others.has(message.uid)) this.removeServer(message.uid)
