@@ -16,7 +16,7 @@ const allUndefined = (names) => Object.fromEntries(names.map((name) => [name, un
 /** The toolkit lists the options of a call when it gets an unknown one. */
 async function namesOf(call) {
   const refusal = await (async () => await call({ unknown: 1 }))().catch((error) => error)
-  return /its options are (.+)\.$/.exec(refusal.message)[1].split(', ')
+  return /The options are (.+)\.$/.exec(refusal.message)[1].split(', ')
 }
 
 const open = () => ({ where: () => 'here' })

@@ -1,5 +1,5 @@
 import { calls } from './common/calls.generated.ts'
-import { checkName, checkOptionsOf } from './common/checks.ts'
+import { checkName, checkTiming } from './common/checks.ts'
 import { checkEvent, type ListenerOptions, listen, type Stop } from './common/emitter.ts'
 import { ownCopy } from './common/size.ts'
 import { channels, trace } from './common/tracing.ts'
@@ -287,7 +287,7 @@ export class Cluster implements AsyncDisposable {
    */
   presence<Meta = unknown>(name: string, options: PresenceOptions = {}): Presence<Meta> {
     checkName(name)
-    checkOptionsOf('presence', options, 'graceMs', 'onDemand')
+    checkTiming('presence', options)
     return this.node.use(Presences).get(ownCopy(name), options)
   }
 

@@ -2,7 +2,6 @@ import { systemClock } from '@hearsay/memberlist/internal'
 import { linkLimits } from '@hearsay/memberlist/links'
 import type { Cluster } from '../cluster.ts'
 import { calls } from '../common/calls.generated.ts'
-import { checkOptionsOf } from '../common/checks.ts'
 import type { EndRun } from '../diagnostics/job-runs.ts'
 import { RunWatch } from './node-cron/run-watch.ts'
 import { tasksNamed } from './node-cron/tasks.ts'
@@ -50,7 +49,6 @@ const RUN_BYTES = 6_144
  * ```
  */
 export function createCoordinator(options: CronOptions = {}): RunCoordinator {
-  checkOptionsOf('createCoordinator', options, 'cluster', 'noOverlap')
   calls.check('createCoordinator', arguments)
   /** The cleanup function of each run in progress, by the run's key. */
   const ends = new Map<string, (isComplete: boolean) => void>()

@@ -1,7 +1,6 @@
 import { type MeterProvider, metrics, type TracerProvider, trace } from '@opentelemetry/api'
 import type { Cluster } from '../cluster.ts'
 import { calls } from '../common/calls.generated.ts'
-import { checkOptionsOf } from '../common/checks.ts'
 import { type Stop, stopOf } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { observeStats } from './opentelemetry/metrics.ts'
@@ -39,7 +38,6 @@ const instrumented = new WeakMap<Cluster, Stop>()
  * @throws HearsayError ERR_CONFIG
  */
 export function instrument(cluster: Cluster, options: InstrumentOptions = {}): Stop {
-  checkOptionsOf('instrument', options, 'tracerProvider', 'meterProvider', 'topicTemplates')
   // A common mistake is to pass the promise of `joinCluster`.
   if (!(cluster instanceof Object && 'topic' in cluster)) {
     const text = 'OpenTelemetry needs a cluster: `instrument(await joinCluster())`.'

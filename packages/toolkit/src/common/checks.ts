@@ -22,28 +22,19 @@ export function checkTracked(key: string, meta: unknown): void {
 }
 
 /**
- * Rejects unknown options, and invalid durations and signals. Without this check, a misspelt option
- * would be ignored silently: a value that is set with a misspelt `ttlMs` would never expire. A
- * timeout that is a string or NaN would expire immediately.
+ * Rejects the durations and signals that `calls` lets pass: negative numbers, and null. A timeout of
+ * null would expire immediately.
  */
-export function checkOptionsOf(what: string, options: object, ...known: readonly string[]): void {
-  const refuse = (text: string): never => {
-    throw new HearsayError('ERR_CONFIG', `${what} ${text}`)
-  }
-  for (const name of Object.keys(options)) {
-    const given = (options as Record<string, unknown>)[name]
-    if (!known.includes(name))
-      refuse(`has no option "${name}"; its options are ${known.join(', ')}.`)
-    if (given === undefined) continue
-    if (name.endsWith('Ms') && typeof given === 'number' && given < 0) {
+export function checkTiming(what: string, options: object): void {
+  for (const name in options) {
+    if (name !== 'signal' && !name.endsWith('Ms')) continue
+    const given: unknown = Reflect.get(options, name)
+    if (given === null) {
+      throw new HearsayError('ERR_CONFIG', `The option ${name} of ${what} cannot be null.`)
+    }
+    if (typeof given === 'number' && given < 0) {
       const text = `The option ${name} of ${what} cannot be negative, but it is ${given}.`
       throw new HearsayError('ERR_CONFIG', text)
-    }
-    if (name.endsWith('Ms') && !(typeof given === 'number' && given >= 0)) {
-      refuse(`takes ${name} as a number of milliseconds, not: ${shown(given, "'")}`)
-    }
-    if (name === 'signal' && !(given instanceof EventTarget)) {
-      refuse('takes the signal of an AbortController as `signal`.')
     }
   }
 }
@@ -76,13 +67,4 @@ export function checkName(name: unknown): void {
       `Names that begin with ${RESERVED} are reserved for hearsay.`,
     )
   }
-}
-
-/**
- * @throws HearsayError ERR_CONFIG if the caller passed a plain value instead of an options object
- */
-export function checkIsOptions(what: string, options: unknown, example: string): void {
-  if (typeof options === 'object' || options === undefined) return
-  const text = `${what} takes options such as ${example}, not a ${typeof options}.`
-  throw new HearsayError('ERR_CONFIG', text)
 }

@@ -1,5 +1,5 @@
 import { detached } from '@hearsay/memberlist/internal'
-import { checkOptionsOf } from './checks.ts'
+import { checkTiming } from './checks.ts'
 import { HearsayError } from './errors.ts'
 import { onAbort } from './shared-signal.ts'
 
@@ -39,7 +39,7 @@ export function stopOf(end: () => unknown, signal?: AbortSignal): Stop {
  * @throws HearsayError ERR_CONFIG
  */
 export function listen(add: () => () => unknown, options: ListenerOptions | undefined): Stop {
-  checkOptionsOf('on', { ...options }, 'signal')
+  checkTiming('on', { ...options })
   return stopOf(add(), options?.signal)
 }
 

@@ -1,6 +1,5 @@
 import { shown } from '@hearsay/memberlist/internal'
 import { calls } from '../common/calls.generated.ts'
-import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Coordinator } from '../leases/store/coordinator.ts'
 import { startEngine } from './engine.ts'
@@ -32,8 +31,6 @@ export interface KubernetesOptions extends AccessOptions {
  * @throws HearsayError ERR_CONFIG
  */
 export function kubernetes(options: KubernetesOptions = {}): Coordinator {
-  const known = ['service', 'leaseMs', 'namespace', 'url', 'tokenFile', 'caFile']
-  checkOptionsOf('kubernetes()', options, ...known)
   calls.check('kubernetes', arguments)
   const { service, namespace, leaseMs } = options
   checkLeaseMs(leaseMs)

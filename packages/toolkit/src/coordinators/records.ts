@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 
 /**
@@ -22,6 +23,6 @@ export function checkLeaseMs(leaseMs: number | undefined): void {
   if (Number.isInteger(leaseMs) && leaseMs >= 1_000 && leaseMs <= 3_600_000) return
   throw new HearsayError(
     'ERR_CONFIG',
-    `leaseMs must be a whole number from 1000 to 3600000, not: ${leaseMs}`,
+    `leaseMs must be a whole number from 1000 to 3600000, not: ${shown(leaseMs)}`,
   )
 }

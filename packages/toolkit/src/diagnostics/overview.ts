@@ -1,5 +1,5 @@
 import { shown } from '@hearsay/memberlist/internal'
-import { checkIsOptions, checkOptionsOf } from '../common/checks.ts'
+import { checkTiming } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { eachInSlices, FirstItems, OneAtATime } from './listing.ts'
@@ -158,8 +158,7 @@ class MergedReports {
 }
 
 function queryOf(options: OverviewOptions, filter: OverviewFilter): Query {
-  checkIsOptions('overview', options, "{ prefix: 'orders' }")
-  checkOptionsOf('overview', options, 'prefix', 'limit', 'timeoutMs')
+  checkTiming('overview', options)
   const { prefix = '', limit = overviewLimits.rows } = options
   const { lists = listNames, search = '', troubled = false } = filter
   if (typeof prefix !== 'string') {

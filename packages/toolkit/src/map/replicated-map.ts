@@ -1,6 +1,6 @@
 import { shown, withInherited } from '@hearsay/memberlist/internal'
 import { calls } from '../common/calls.generated.ts'
-import { checkOptionsOf } from '../common/checks.ts'
+import { checkTiming } from '../common/checks.ts'
 import { checkEvent, Emitter, type ListenerOptions, listen, type Stop } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
@@ -106,7 +106,7 @@ export class ReplicatedMap<Value = unknown> {
    */
   async set(key: string, value: Value, options: SetOptions = {}): Promise<void> {
     const copy = withInherited(options, SET_OPTIONS)
-    checkOptionsOf('set', copy, ...SET_OPTIONS)
+    checkTiming('set', copy)
     await this.host.write(checkedKey(key), encodeStored(value), copy)
   }
 
@@ -116,7 +116,7 @@ export class ReplicatedMap<Value = unknown> {
    */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
     const copy = withInherited(options, DELETE_OPTIONS)
-    checkOptionsOf('delete', copy, ...DELETE_OPTIONS)
+    checkTiming('delete', copy)
     const wasHere = this.has(key)
     await this.host.write(checkedKey(key), undefined, copy)
     return wasHere

@@ -1,6 +1,6 @@
 import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { calls } from '../common/calls.generated.ts'
-import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkName, checkTiming } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { keyOf } from '../common/ids.ts'
@@ -124,11 +124,9 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
     options: Partial<ObjectDefinition<Live>>,
   ) {
     checkName(name)
-    checkIsOptions('objects', options, '{ open }')
     const copy = calls.copy('Cluster.objects', options)
     const { timeoutMs = 30_000, ...definition } = copy
-    const known = ['open', 'close', 'idleMs', 'concurrent', 'stuckMs', 'timeoutMs']
-    checkOptionsOf('objects', copy, ...known)
+    checkTiming('objects', copy)
     this.node = node
     this.all = all
     this.name = name

@@ -1,4 +1,4 @@
-import { checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkName, checkTiming } from '../common/checks.ts'
 import { checkFunction, type Stop } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { anything, type Check } from '../common/shapes.ts'
@@ -97,7 +97,7 @@ export class Handlers implements Feature {
     const { node } = this
     try {
       if (node.isClosed) node.checkOpen(`"${name}" cannot be asked`)
-      if (options !== undefined) checkOptionsOf('ask', options, 'timeoutMs', 'signal')
+      if (options !== undefined) checkTiming('ask', options)
       const route = routeTo(node, to, name)
       this.asked++
       return node.requests.ask(route, name, data, options, headers)

@@ -1,5 +1,5 @@
 import { calls } from '../common/calls.generated.ts'
-import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkName, checkTiming } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { type ErrorCode, HearsayError } from '../common/errors.ts'
 import { keyOf, labelOf } from '../common/ids.ts'
@@ -101,9 +101,8 @@ export class NamedStreams<Data> implements Streams<Data> {
     options: StreamsOptions,
   ) {
     checkName(name)
-    checkIsOptions('streams', options, '{ keepMs }')
     const copy = calls.copy('Cluster.streams', options)
-    checkOptionsOf('streams', copy, 'keepMs')
+    checkTiming('streams', copy)
     const { keepMs = 60_000 } = copy
     if (keepMs < SHORTEST_KEEP_MS || keepMs > LONGEST_KEEP_MS) {
       const text = `streams takes keepMs from ${SHORTEST_KEEP_MS} to ${LONGEST_KEEP_MS}, not: ${keepMs}`
@@ -126,10 +125,9 @@ export class NamedStreams<Data> implements Streams<Data> {
   read(id: string, options?: ReadOptions): Promise<AsyncIterable<StreamChunk<Data>> | undefined> {
     const { client } = this
     return this.call('read', id, async (stream) => {
-      checkIsOptions('read', options, '{ after }')
       const copy = calls.copy('Streams.read', options)
       const { after, signal } = copy
-      checkOptionsOf('read', copy, 'after', 'signal')
+      checkTiming('read', copy)
       const wanted = { ...stream, signal }
       const cursor = parseCursor(after)
       const found = await client.admit(wanted, () => client.find(wanted))

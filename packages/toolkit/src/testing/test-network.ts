@@ -1,6 +1,5 @@
 import type { Cluster } from '../cluster.ts'
 import { calls } from '../common/calls.generated.ts'
-import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { isObject, refuse } from '../config/readers.ts'
 import type { JoinClusterOptions } from '../config/settings.ts'
@@ -80,7 +79,6 @@ export interface TestNetwork extends AsyncDisposable {
 /** @throws HearsayError ERR_CONFIG */
 export function createTestNetwork(options: TestNetworkOptions = {}): TestNetwork {
   if (!isObject(options)) refuse('The argument of createTestNetwork', 'an object', options)
-  checkOptionsOf('createTestNetwork', options, 'seed', 'latencyMs')
   const { seed = 1, latencyMs = 0 } = options
   if (!Number.isSafeInteger(seed)) refuse('`seed`', 'a whole number', seed)
   if (!Number.isFinite(latencyMs) || latencyMs < 0 || latencyMs > LONGEST_LATENCY_MS) {
@@ -160,7 +158,6 @@ class VirtualTestNetwork implements TestNetwork {
 
   coordinator(options: TestCoordinatorOptions = {}): TestCoordinator {
     if (!isObject(options)) refuse('The argument of network.coordinator', 'an object', options)
-    checkOptionsOf('coordinator', options, 'leaseMs')
     const { leaseMs } = options
     if (leaseMs !== undefined && !(Number.isFinite(leaseMs) && leaseMs >= SHORTEST_LEASE_MS)) {
       refuse('`leaseMs`', 'a number of at least 1,000', leaseMs)

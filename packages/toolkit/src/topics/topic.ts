@@ -1,7 +1,7 @@
 import { shown } from '@hearsay/memberlist/internal'
 import type { GapReason } from '@hearsay/memberlist/links'
 import { calls } from '../common/calls.generated.ts'
-import { checkOptionsOf, RESERVED } from '../common/checks.ts'
+import { checkTiming, RESERVED } from '../common/checks.ts'
 import {
   checkEvent,
   checkFunction,
@@ -121,7 +121,6 @@ export class Topic<Data> {
     // This method is not `async`, because that would allocate a promise for each message. Instead,
     // all messages of a batch share one promise.
     try {
-      if (options !== undefined) checkOptionsOf('publish', options, 'self')
       const self = options?.self ?? true
       if (typeof self !== 'boolean') {
         const message = `The option self of publish must be true or false, not ${shown(self, "'")}.`
@@ -175,7 +174,7 @@ export class Topic<Data> {
     options: ListenerOptions = {},
   ): Stop {
     checkFunction(listener)
-    checkOptionsOf('subscribe', options, 'signal')
+    checkTiming('subscribe', options)
     return this.listen((data, delivery) => listener(data, delivery), options.signal)
   }
 

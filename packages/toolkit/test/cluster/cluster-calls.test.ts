@@ -32,25 +32,20 @@ describe('a cluster', () => {
   it('rejects misspelt options instead of ignoring them', async () => {
     const one = await join({ name: 'one' })
     const seconds = { ttl: 5, timeout: 5, grace: 5 } as object
-    await expect(one.map('m').set('a', 1, seconds)).rejects.toThrow('set has no option "ttl"')
-    await expect(one.ask('one', 'h', 1, seconds)).rejects.toThrow(
-      'its options are timeoutMs, signal',
-    )
-    await expect(one.topic('t').publish(1, seconds)).rejects.toThrow('publish has no option "ttl"')
-    expect(() => one.presence('p', seconds)).toThrow('its options are graceMs')
-    expect(() => one.topic('t').subscribe(() => undefined, seconds)).toThrow(
-      'its options are signal',
-    )
-    await expect(one.ready({ members: 1, ...seconds })).rejects.toThrow(
-      'its options are members, timeoutMs',
-    )
+    const refusal = 'There is no option "ttl". The options are'
+    await expect(one.map('m').set('a', 1, seconds)).rejects.toThrow('Did you mean ttlMs?')
+    await expect(one.ask('one', 'h', 1, seconds)).rejects.toThrow(`${refusal} timeoutMs, signal`)
+    await expect(one.topic('t').publish(1, seconds)).rejects.toThrow(`${refusal} self`)
+    expect(() => one.presence('p', seconds)).toThrow(`${refusal} graceMs`)
+    expect(() => one.topic('t').subscribe(() => undefined, seconds)).toThrow(`${refusal} signal`)
+    await expect(one.ready({ members: 1, ...seconds })).rejects.toThrow(`${refusal} members`)
     expect(one.map('m').has('a')).toBe(false)
   })
 
   it('rejects invalid durations and invalid abort signals', async () => {
     const one = await join({ name: 'one' })
     const text = '1000' as unknown as number
-    await expect(one.claim('job', { ttlMs: text })).rejects.toThrow('ttlMs as a number of mill')
+    await expect(one.claim('job', { ttlMs: text })).rejects.toThrow('ttlMs must be a number')
     await expect(one.claim('job', { ttlMs: -1 })).rejects.toMatchObject({
       code: 'ERR_CONFIG',
       message: 'The option ttlMs of claim cannot be negative, but it is -1.',
@@ -58,10 +53,13 @@ describe('a cluster', () => {
     await expect(one.map('m').set('k', 1, { ttlMs: -1 })).rejects.toThrow(
       'The option ttlMs of set cannot be negative, but it is -1.',
     )
-    await expect(one.map('m').set('a', 1, { ttlMs: text })).rejects.toThrow("not: '1000'")
-    await expect(one.ask('one', 'h', 1, { timeoutMs: Number.NaN })).rejects.toThrow('not: NaN')
+    await expect(one.map('m').set('a', 1, { ttlMs: text })).rejects.toThrow('not a string')
+    await expect(one.ask('one', 'h', 1, { timeoutMs: Number.NaN })).rejects.toThrow('not NaN')
     const signal = {} as AbortSignal
-    await expect(one.ask('one', 'h', 1, { signal })).rejects.toThrow('the signal of an AbortCont')
+    await expect(one.ask('one', 'h', 1, { signal })).rejects.toThrow('must be an AbortSignal')
+    for (const options of [{ signal: null }, { timeoutMs: null }]) {
+      await expect(one.ask('one', 'h', 1, options)).rejects.toThrow('of ask cannot be null')
+    }
   })
 
   it('rejects ready() with ERR_CLOSED when the process leaves, even if the call has an infinite timeout', async () => {
@@ -93,18 +91,18 @@ describe('a cluster', () => {
     await expect(one.ask('three', 'h', 1)).rejects.toEqual(code('ERR_UNKNOWN_MEMBER'))
     await expect(one.ask(two.self, 'h', 1)).rejects.toEqual(code('ERR_MEMBER_GONE'))
     expect(() => one.topic('')).toThrow(code('ERR_NAME'))
-    expect(() => one.owner(7 as unknown as string)).toThrow('A key must be text, not: 7')
-    expect(() => one.handle('h', undefined as never)).toThrow('A handler must be a function')
+    expect(() => one.owner(7 as unknown as string)).toThrow('key must be a string, not a number')
+    expect(() => one.handle('h', undefined as never)).toThrow('handler must be a function')
     expect(() => one.topic('t').subscribe(undefined as never)).toThrow('must be a function')
     const missing = one.members.find(({ name }) => name === 'two') as unknown as string
-    await expect(one.ask(missing, 'h', 1)).rejects.toThrow('{ any: true }, not undefined')
-    const none = 'joined' as 'join'
-    expect(() => one.on(none, () => undefined)).toThrow('the events are join, leave, fail')
-    expect(() => one.topic('t').on('message' as 'gap', () => undefined)).toThrow(
-      'the events are gap',
+    await expect(one.ask(missing, 'h', 1)).rejects.toThrow(
+      'to must be an object or a string, not undefined',
     )
+    const none = 'joined' as 'join'
+    expect(() => one.on(none, () => undefined)).toThrow('Did you mean "join"?')
+    expect(() => one.topic('t').on('message' as 'gap', () => undefined)).toThrow('Use "gap".')
     expect(() => one.presence('p').on(none as 'change', () => undefined)).toThrow(
-      'the events are change',
+      'Use "change" or "update".',
     )
   })
 

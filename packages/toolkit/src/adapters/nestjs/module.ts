@@ -12,7 +12,6 @@ import {
 import { HttpAdapterHost, ModulesContainer } from '@nestjs/core'
 import type { Cluster } from '../../cluster.ts'
 import { calls } from '../../common/calls.generated.ts'
-import { checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import type { JoinClusterOptions } from '../../config/settings.ts'
 import { hasJoined, joinCluster } from '../../join-cluster.ts'
@@ -73,7 +72,6 @@ export class HearsayModule
 
   static forRootAsync(options: HearsayAsyncOptions): DynamicModule {
     checkHost('@nestjs/core')
-    checkOptionsOf('forRootAsync', options, 'imports', 'inject', 'useFactory')
     calls.check('HearsayModule.forRootAsync', arguments)
     const { imports = [], inject = [], useFactory } = options
     checkFunction(useFactory, 'The `useFactory` of forRootAsync')

@@ -1,6 +1,5 @@
 import '@nestjs/common'
 import { calls } from '../../common/calls.generated.ts'
-import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { CRON, checkJobName, INTERVAL, type Job, jobsByPrototype, TYPE } from './declared-jobs.ts'
 import { jobsByInstance } from './jobs.ts'
@@ -27,7 +26,6 @@ type Methods = Record<string | symbol, Method>
  * ```
  */
 export function OncePerCluster(options: OncePerClusterOptions = {}): MethodDecorator {
-  checkOptionsOf('OncePerCluster', options, 'name')
   const { name } = options
   if (name !== undefined && typeof name !== 'function') checkJobName(name)
   calls.check('OncePerCluster', arguments)

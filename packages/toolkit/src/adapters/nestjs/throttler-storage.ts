@@ -1,6 +1,5 @@
 import { shown } from '@hearsay/memberlist/internal'
 import { calls } from '../../common/calls.generated.ts'
-import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { RateLimitOptions } from '../rate-limit/count.ts'
 import { checkHost } from '../support/check-host.ts'
@@ -24,7 +23,6 @@ export class HearsayThrottlerStorage {
 
   constructor(options: RateLimitOptions = {}) {
     checkHost('@nestjs/throttler')
-    checkOptionsOf('HearsayThrottlerStorage', options, 'cluster', 'exact')
     calls.check('new HearsayThrottlerStorage', arguments)
     this.options = options
   }

@@ -1,4 +1,3 @@
-import { checkOptionsOf } from '../../common/checks.ts'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
 import { findDriver } from '../database/driver.ts'
 import { databaseCoordinator } from '../database/start.ts'
@@ -28,7 +27,6 @@ export function mongodbCoordinator(
   options: MongodbOptions = {},
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
-  checkOptionsOf('mongodb()', options, 'leaseMs', 'database')
   checkLeaseMs(options.leaseMs)
   // The connection settings stay in this closure, so that logging the coordinator does not show the
   // password.

@@ -1,5 +1,4 @@
 import { endpointText } from '@hearsay/memberlist/internal'
-import { checkOptionsOf } from '../../common/checks.ts'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
 import { findDriver } from '../database/driver.ts'
 import { databaseCoordinator } from '../database/start.ts'
@@ -28,7 +27,6 @@ export function mysqlCoordinator(
   options: MysqlOptions = {},
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
-  checkOptionsOf('mysql()', options, 'leaseMs')
   checkLeaseMs(options.leaseMs)
   // The connection settings stay in this closure, so that logging the coordinator does not show the
   // password.

@@ -1,5 +1,5 @@
 import { calls } from '../../common/calls.generated.ts'
-import { checkOptionsOf } from '../../common/checks.ts'
+import { checkTiming } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import {
   fenceNeeds,
@@ -85,7 +85,7 @@ export async function fence(
   lease: Grant,
   options: FenceOptions = {},
 ): Promise<void> {
-  checkOptionsOf('fence()', options, 'idleTimeoutMs')
+  checkTiming('fence()', options)
   calls.check('fence', arguments)
   const { schema, id, name, leaseMs, watcher } = resources.rowOf(lease)
   const idleS = Math.ceil(idleTimeoutOf(options.idleTimeoutMs, leaseMs) / 1_000)

@@ -1,5 +1,4 @@
 import { endpointText } from '@hearsay/memberlist/internal'
-import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
 import { databaseCoordinator } from '../database/start.ts'
@@ -34,7 +33,6 @@ export function postgresCoordinator(
   options: PostgresOptions = {},
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
-  checkOptionsOf('postgres()', options, 'leaseMs', 'schema')
   checkLeaseMs(options.leaseMs)
   // The connection settings stay in this closure, so that logging the coordinator does not show the
   // password.

@@ -1,5 +1,5 @@
 import { calls } from '../../common/calls.generated.ts'
-import { checkOptionsOf } from '../../common/checks.ts'
+import { checkTiming } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
 import {
@@ -86,7 +86,7 @@ export async function fence(
   lease: Grant,
   options: FenceOptions = {},
 ): Promise<void> {
-  checkOptionsOf('fence()', options, 'idleTimeoutMs')
+  checkTiming('fence()', options)
   calls.check('fence', arguments)
   const session = sessionOf(client)
   const row = resources.rowOf(lease)

@@ -1,5 +1,5 @@
 import { backoff, withInherited } from '@hearsay/memberlist/internal'
-import { checkName, checkOptionsOf } from '../../common/checks.ts'
+import { checkName, checkTiming } from '../../common/checks.ts'
 import { Emitter } from '../../common/emitter.ts'
 import { HearsayError, messageOf } from '../../common/errors.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
@@ -288,7 +288,7 @@ export class Claims implements Feature {
 }
 
 function checked(options: ClaimOptions): ClaimOptions {
-  checkOptionsOf('claim', options, 'ttlMs', 'timeoutMs')
+  checkTiming('claim', options)
   const { ttlMs } = options
   if (ttlMs > 0 && Number.isFinite(ttlMs)) return options
   throw new HearsayError(

@@ -1,5 +1,5 @@
 import { withInherited } from '@hearsay/memberlist/internal'
-import { checkName, checkOptionsOf } from '../../common/checks.ts'
+import { checkName, checkTiming } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { within } from '../../common/timing.ts'
@@ -231,7 +231,7 @@ export class Locks implements Feature {
 
   private check(name: string, options: LockOptions): void {
     checkName(name)
-    checkOptionsOf('lock', options, 'signal', 'timeoutMs', 'ifAvailable')
+    checkTiming('lock', options)
     if (this.node.leaving.work.isClosed) throw closed()
     if (options.signal?.aborted) throw aborted(name, options.signal)
     if (!this.byName.has(name)) checkRoom(this.byName.size, 'different locks')

@@ -1,6 +1,6 @@
 import { shown } from '@hearsay/memberlist/internal'
 import { calls } from '../../common/calls.generated.ts'
-import { checkOptionsOf } from '../../common/checks.ts'
+import { checkTiming } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { ClusterNode } from '../node.ts'
 
@@ -16,7 +16,7 @@ export async function untilReady(node: ClusterNode, options: ReadyOptions): Prom
   const copy = calls.copy('Cluster.ready', options)
   const { members, timeoutMs = 30_000 } = copy
   node.checkOpen('it cannot wait for other processes')
-  checkOptionsOf('ready', copy, 'members', 'timeoutMs')
+  checkTiming('ready', copy)
   if (!(members > 0)) {
     throw new HearsayError(
       'ERR_CONFIG',

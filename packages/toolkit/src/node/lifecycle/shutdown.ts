@@ -1,5 +1,5 @@
 import { calls } from '../../common/calls.generated.ts'
-import { checkIsOptions, checkOptionsOf } from '../../common/checks.ts'
+import { checkTiming } from '../../common/checks.ts'
 import { checkFunction, Emitter } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { every, within } from '../../common/timing.ts'
@@ -157,9 +157,8 @@ export class Shutdown {
         "is the result of `createServer` or Express's `listen`, or Socket.IO's `io.httpServer`."
       throw new HearsayError('ERR_CONFIG', text)
     }
-    checkIsOptions('shutDownOnSignal', options, '{ afterLeave }')
     const plan = calls.copy('Cluster.shutDownOnSignal', options)
-    checkOptionsOf('shutDownOnSignal', plan, 'delayMs', 'beforeLeave', 'afterLeave')
+    checkTiming('shutDownOnSignal', plan)
     if (plan.delayMs === Number.POSITIVE_INFINITY) {
       throw new HearsayError('ERR_CONFIG', 'shutDownOnSignal needs a finite `delayMs`.')
     }
