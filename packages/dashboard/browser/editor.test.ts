@@ -227,6 +227,19 @@ describe.each([
     await expect.poll(read).toBe('mine')
   })
 
+  it('accepts no more text in a dialog while it saves, and accepts it again after a failure', async () => {
+    const { page } = await open('first')
+    await button(page, words.newKey).click()
+    await page.locator('dialog [name=key]').fill('k')
+    const field = page.locator('dialog [name=value]')
+    await field.fill('mine')
+    await page.route(/trace=/, (route) => field.press('?').then(() => route.continue()))
+    await button(page, words.save).click()
+    await button(page, words.overwrite).waitFor()
+    await field.press('!')
+    expect(await field.inputValue()).toBe('mine!')
+  })
+
   it('asks every time before Escape discards the text in a dialog', async () => {
     const { page } = await open('first')
     const questions: string[] = []

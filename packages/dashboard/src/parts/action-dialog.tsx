@@ -33,6 +33,7 @@ export function ActionDialog(props: ActionDialogProps) {
   const submit = async (form: HTMLFormElement): Promise<void> => {
     if (isBusy.value) return
     isBusy.value = true
+    setReadOnly(form, true)
     problem.value = undefined
     try {
       const message = await run(new FormData(form))
@@ -43,6 +44,7 @@ export function ActionDialog(props: ActionDialogProps) {
       problem.value = error
     } finally {
       isBusy.value = false
+      setReadOnly(form, false)
     }
   }
   return (
@@ -74,6 +76,15 @@ export function ActionDialog(props: ActionDialogProps) {
       </form>
     </Dialog>
   )
+}
+
+/**
+ * Text that is typed during an action would be lost when the dialog closes. Unlike a disabled
+ * field, a read-only field keeps the focus.
+ */
+function setReadOnly(form: HTMLFormElement, isReadOnly: boolean): void {
+  const fields = form.querySelectorAll<HTMLInputElement | HTMLTextAreaElement>('input, textarea')
+  for (const field of fields) field.readOnly = isReadOnly
 }
 
 /**
