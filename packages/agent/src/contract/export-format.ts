@@ -20,7 +20,7 @@ const VERSION = 1
 const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
 const EDITED =
   'An export cannot be edited, because each line has a checksum and the last line counts the keys. ' +
-  'To import only some keys, use --prefix. To load your own data, use `hearsay kv put KEY --file FILE`.'
+  'To import only some keys, use --prefix. To load your own data, use `hearsay kv apply FILE --prefix PREFIX/`.'
 const GZIP_FIRST_BYTE = 0x1f
 /**
  * Matches the progress lines and messages of `kv export`. They end up in the exported file if a

@@ -186,7 +186,7 @@ test.each([
   ['indented lines', (text) => text.replaceAll('{', '{\n  ')],
 ])("The error for an export with %s says how to load one's own data", async (_, edit) => {
   const read = Readable.from(entryLines([Buffer.from(edit(exportOf({ key: 'a' })))])).toArray()
-  await expect(read).rejects.toMatchObject({ hint: expect.stringContaining('hearsay kv put') })
+  await expect(read).rejects.toMatchObject({ hint: expect.stringContaining('hearsay kv apply') })
 })
 
 test.each([

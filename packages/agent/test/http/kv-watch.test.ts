@@ -1,6 +1,6 @@
 // @module-tag slow
 import { type Change, KvError } from '@hearsay/kv'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { kvChangeSchema } from '../../src/contract/kv-schemas.ts'
 import { httpLimits } from '../../src/contract/limits.ts'
@@ -51,6 +51,17 @@ describe('A watch over HTTP', () => {
       { type: 'delete', key: 'a/b', version: 'v2', origin: 'self' },
       { type: 'reset' },
     ])
+  })
+
+  test('sends a comment as a heartbeat every 5 s', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const api = apiOf()
+    const { frame } = await watching(api, '/v1/kv/a?watch')
+    vi.advanceTimersByTime(14_999)
+    api.store.tell(change())
+    expect([await frame(), await frame()]).toEqual([': still here', ': still here'])
+    expect(idOf(await frame())).toBe('c1')
   })
 
   test('covers all keys when it is opened on /v1/kv, or only those that match ?prefix', async () => {
