@@ -13,15 +13,32 @@ import { answerOperators, forgetEverywhere } from './operators.ts'
 const BYTES = 1
 const EMPTY_REPLY = { form: BYTES, data: new Uint8Array() }
 
-/** The store that was attached to each member last. */
-const latest = new WeakMap<Memberlist, ReplicaDriver>()
-
 /** An agent answers the operators' requests itself, and counts for `acks` even without a disk. */
 export type AgentLinks = StoreLinks & { readonly isAgent: true }
 
 export interface Attachment {
   forget(name: string): Promise<ForgetResult>
   detach(): Promise<void>
+}
+
+/**
+ * Makes this the member's store. A second store is not refused, because a hot reload may have
+ * abandoned the first. The first is closed, since it would otherwise serve stale keys for ever.
+ */
+export async function replaceStore(
+  list: Memberlist,
+  store: AsyncDisposable,
+  listeners: Pick<Listeners, 'warn'>,
+): Promise<void> {
+  if (list.local.speaks?.map) {
+    listeners.warn(
+      'replaced',
+      'This member already had a store, which is now closed. Close a store before you attach the next, or give each store its own member.',
+    )
+  }
+  const former = list.internal.store
+  list.internal.store = store
+  await former?.[Symbol.asyncDispose]()
 }
 
 /**
@@ -41,13 +58,6 @@ export async function attach(
   const closeOwn = async (): Promise<void> => {
     if (given === undefined) await links[Symbol.asyncDispose]?.()
   }
-  // A second store is not refused, because a hot reload may have abandoned the first.
-  if (list.local.speaks?.map) {
-    listeners.warn(
-      'replaced',
-      'This member already has a store, which now stops replicating. Close a store before you attach the next, or give each store its own member.',
-    )
-  }
   const isProgram = !('isAgent' in links)
   try {
     const isMapInMemory = isProgram && !driver.saver.hasDisk
@@ -56,10 +66,8 @@ export async function attach(
     await closeOwn()
     throw error
   }
-  latest.set(list, driver)
-  const mayAnnounce = (): boolean => latest.get(list) === driver && !list.internal.hasStopped
   driver.onEmpty = (isMapEmpty) => {
-    if (mayAnnounce()) list.internal.announce({ isMapEmpty })
+    if (!list.internal.hasStopped) list.internal.announce({ isMapEmpty })
   }
   if (isProgram) answerOperators(driver, list, links)
   links.answer(MAP_HANDLER, ({ data }, from) => {
@@ -102,7 +110,7 @@ export async function attach(
     async detach() {
       list.off('event', onEvent)
       // Otherwise the other members would wait for this member's keys.
-      if (mayAnnounce()) list.announce({ map: false })
+      if (!list.internal.hasStopped) list.announce({ map: false })
       await closeOwn()
     },
   }

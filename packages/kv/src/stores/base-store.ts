@@ -82,7 +82,7 @@ export abstract class BaseStore implements AsyncDisposable {
   private readonly counts = { writes: 0, waitingWrites: 0, watcherResets: 0 }
   private readonly writesRefused: Record<string, number> = {}
   private attaching: Promise<void> | undefined
-  private member: Memberlist | undefined
+  protected member: Memberlist | undefined
   private departure: Departure | undefined
   private readiness: Readiness | undefined
   private closing: Promise<void> | undefined

@@ -26,7 +26,7 @@ import type {
   WriteResult,
 } from '../store.ts'
 import { Listeners } from '../watching/listeners.ts'
-import { type Attachment, attach } from './attachment.ts'
+import { type Attachment, attach, replaceStore } from './attachment.ts'
 import { BaseStore, type BatchEntry, type BatchResult, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, sharedEntryOf, WrittenPut } from './entries.ts'
@@ -252,6 +252,7 @@ export class NativeStore extends BaseStore implements KvStore {
   }
 
   protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender> {
+    await replaceStore(list, this, this.listeners)
     this.attachment = await attach(this.driver, list, links, this.listeners)
     return {
       isRelayed: true,
@@ -274,6 +275,7 @@ export class NativeStore extends BaseStore implements KvStore {
 
   protected async stop(): Promise<void> {
     await this.attachment?.detach()
+    if (this.member?.internal.store === this) this.member.internal.store = undefined
     await this.driver.close()
     this.ackWaiters.close()
   }

@@ -91,6 +91,17 @@ test.each([
   expect(codes).toEqual(expected)
 })
 
+test('A replaced store refuses writes and ends its watches, instead of going stale', async () => {
+  const [{ list, store }, second] = [await member('a'), await openNativeStore()]
+  open.push(second)
+  second.on('warning', () => {})
+  await store.attach(list)
+  const next = store.watch().next()
+  await second.attach(list)
+  await expect(store.put('key', 'value')).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
+  expect((await next).done).toBe(true)
+})
+
 test('Closing a replaced store leaves its successor replicating', { tags: 'slow' }, async () => {
   const [a, b, second] = [await member('a'), await member('b'), await openNativeStore()]
   open.push(second)

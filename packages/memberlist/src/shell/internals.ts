@@ -30,6 +30,8 @@ export interface MemberlistInternals {
   readonly transport: Transport
   /** The member's links. The first `MemberLinks.open` sets them, and `shutdown` closes them. */
   links?: SharedLinks
+  /** The attached store of `@hearsay/kv`. It is kept here, since a hot reload loads that anew. */
+  store?: AsyncDisposable | undefined
   /** The work that `leave` waits for. */
   readonly unfinished: UnfinishedWork
   /** Warns that a callback has failed. */
