@@ -1,19 +1,12 @@
 // Agents and programs that embed `@hearsay/kv`, in one cluster.
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { openNativeStore } from '@hearsay/kv'
+import { KvError, openNativeStore, openStorage } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/memberlist'
 import { expect, it, onTestFinished } from 'vitest'
-import { type Agent, startAgent } from '../../support/index.ts'
+import { type Agent, startAgent, temporaryFolder } from '../../support/index.ts'
 
 const KEY = Buffer.alloc(32, 1).toString('base64')
 
-function disk() {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-programs-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
-  return ['--key', KEY, '--data-dir', folder]
-}
+const disk = () => ['--key', KEY, '--data-dir', temporaryFolder()]
 
 async function startProgram(agent: Agent, options = {}) {
   const store = await openNativeStore(options)
@@ -53,6 +46,17 @@ it('doctor names a program whose store is full', async () => {
   await expect
     .poll(() => verdictsOf(agent))
     .toMatchObject([{ code: 'store', members: ['program'] }])
+})
+
+it('doctor names a program whose disk refuses writes', async () => {
+  const [agent, storage] = [await startAgent(disk()), await openStorage(temporaryFolder())]
+  const store = await startProgram(agent, { storage })
+  await store.ready({ searchMs: 0 })
+  storage.write = () => Promise.reject(new KvError('ERR_KV_STORAGE', 'The disk is full.'))
+  await expect(store.put('flag', 'on')).rejects.toMatchObject({ code: 'ERR_KV_STORAGE' })
+  await expect
+    .poll(() => verdictsOf(agent))
+    .toMatchObject([{ code: 'store', members: ['program'], why: expect.stringContaining('full') }])
 })
 
 it('forget ends the attempts to reach a member that has moved to another label', async () => {

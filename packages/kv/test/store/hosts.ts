@@ -33,7 +33,8 @@ export function virtualHosts() {
     const join = (seed) => cluster.finish(list.join([`10.0.0.${seed}`]))
     const stop = () => cluster.finish(store.close().then(() => list[Symbol.asyncDispose]()))
     running.set(name, { store, answers })
-    return { list, store, join, stop }
+    const report = () => JSON.parse(answers.get('hearsay:sees')().data)[0]
+    return { list, store, join, stop, report }
   }
 
   return { cluster, cut, start }

@@ -75,6 +75,13 @@ describe('A member without links', () => {
     expect(await ready(holder)).toBe('ERR_KV_TIMEOUT')
   })
 
+  it('reports to doctor that it is behind, as a fault after 15 s', async () => {
+    const { cluster, other } = await unlinked()
+    expect(other.report().problems).toMatchObject([{ code: 'store-behind', isCertain: false }])
+    await cluster.elapse(15_000)
+    expect(other.report().problems).toMatchObject([{ code: 'store-behind', isCertain: true }])
+  })
+
   it('is named by forget() as not told', async () => {
     const { cluster, holder } = await unlinked()
     expect((await cluster.finish(holder.store.forget('host9'))).notTold).toEqual(['host2'])
@@ -128,6 +135,13 @@ describe('A program whose copy was interrupted', () => {
   it('is not ready after a restart', async () => {
     const { member, ready, restart } = await interrupted()
     expect(await ready(await restart(member))).toBe('ERR_KV_TIMEOUT')
+  })
+
+  it('tells doctor which member to forget', async () => {
+    const { member, ready } = await interrupted()
+    await ready(member)
+    const text = expect.stringContaining('hearsay forget host1')
+    expect(member.report().problems).toMatchObject([{ code: 'kv-copy-interrupted', text }])
   })
 
   it('is ready after forget() and a restart', async () => {

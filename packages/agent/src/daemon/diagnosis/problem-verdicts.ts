@@ -102,7 +102,7 @@ function isExplained(
 }
 
 /**
- * Builds one finding from problems with the same code. Released versions of the CLI reject unknown
+ * Builds one finding from problems with the same code. The command line rejects unknown
  * verdict codes, so the problem's code goes into `subject` instead.
  */
 function verdictOf(snapshot: Snapshot, group: readonly ReportedProblem[]): VerdictJson {
