@@ -76,9 +76,7 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   await node.start()
   node.slices.limit = new SliceLimit(leasing)
   void backend.register()
-  await joining.join(sources, settings.bootstrapTimeoutMs, () =>
-    backend.needsNoPeers ? registry : undefined,
-  )
+  await joining.join(sources, settings, () => (backend.needsNoPeers ? registry : undefined))
   await backend.register()
   logger.info(describeStart(node, settings))
 }

@@ -1,4 +1,5 @@
 import { isLoopback } from '@hearsay/input'
+import { keyReading } from '@hearsay/memberlist/internal'
 import type { AddressOutcome, JoinReport } from '../runtime/member/messages.ts'
 import type { Discovery } from './discovery.ts'
 
@@ -15,6 +16,7 @@ export interface Reason {
   readonly code:
     | 'discovery-failed'
     | 'discovery-incomplete'
+    | 'key-refused'
     | 'seeds-unreachable'
     | 'not-listed'
     | 'address-unreachable'
@@ -45,11 +47,33 @@ export function isListed({ outcomes }: Round): boolean {
 }
 
 /**
- * Whether a non-loopback address refused the connection. A firewall or proxy could be hiding a
- * running process there.
+ * Whether a running process could be hidden at a listed address. A firewall or proxy may have
+ * refused the connection to a non-loopback address, and a load balancer may have chosen another
+ * process.
  */
-export function hasRefusals({ outcomes }: Round): boolean {
-  return outcomes.some(({ address, result }) => result === 'refused' && !isLoopback(address))
+export function mayHideOthers({ outcomes }: Round): boolean {
+  return outcomes.some(
+    ({ address, result, isIndirect }) =>
+      isIndirect === true || (result === 'refused' && !isLoopback(address)),
+  )
+}
+
+/**
+ * Returns the problem that listed processes refuse our key, unless at least as many other processes
+ * accept it. A single process with a wrong key therefore cannot keep a new cluster from starting.
+ */
+export function keyRefusalOf(
+  rounds: readonly Round[],
+  keyIds: readonly string[],
+): Reason | undefined {
+  const outcomes = rounds.flatMap((round) => round.outcomes)
+  const addressesWhere = (matches: (outcome: AddressOutcome) => boolean): string[] =>
+    [...new Set(outcomes.filter(matches).map(({ address }) => address))].sort()
+  const refusing = addressesWhere(({ refusesKey }) => refusesKey === true)
+  if (refusing.length <= addressesWhere(({ result }) => result === 'joined').length)
+    return undefined
+  const message = `The process at ${refusing[0]} has another key, and a new process stays unready while its key is refused. Give all processes the same HEARSAY_KEY. To change the key on purpose, deploy three times: with HEARSAY_KEY=OLD,NEW, then NEW,OLD, and then NEW.${keyReading(keyIds)}`
+  return { code: 'key-refused', message }
 }
 
 /** Whether the lookup succeeded, and a member answered at every listed non-loopback address. */

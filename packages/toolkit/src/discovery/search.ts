@@ -7,9 +7,10 @@ import type { Discovery, DiscoveryContext } from './discovery.ts'
 import {
   hasFoundOthers,
   hasReachedAll,
-  hasRefusals,
   isConclusive,
   isListed,
+  keyRefusalOf,
+  mayHideOthers,
   type Reason,
   type Round,
   reasonsOf,
@@ -26,6 +27,7 @@ interface Peer {
 export interface SearchHost {
   readonly clock: Clock
   readonly logger: Logger
+  readonly keyIds: readonly string[]
   self(): Peer
   members(): readonly Peer[]
   isJoining(): boolean
@@ -84,8 +86,8 @@ interface Poll {
   /** The time at which the lookup for the result in `round` began. */
   roundAt: number
   /**
-   * When non-loopback addresses began to refuse connections. It is cleared as soon as none refuses,
-   * or a lookup or join attempt has no definite result (see `isConclusive`).
+   * When the rounds began to leave room for a hidden process (see `mayHideOthers`). It is cleared
+   * when that ends, or a lookup or join attempt has no definite result (see `isConclusive`).
    */
   refusedSince?: number | undefined
   /**
@@ -149,7 +151,8 @@ export class Search {
 
   /**
    * Whether a listed non-loopback address refuses connections, and we therefore assume that no
-   * process is there. That may be wrong, because a network outage can also cause refusals.
+   * process is there. That may be wrong, because a network outage can also cause refusals. A load
+   * balancer that leads only to new processes counts as such a refusal.
    */
   get isRefused(): boolean {
     return this.polls.some(({ refusedSince }) => refusedSince !== undefined)
@@ -182,6 +185,12 @@ export class Search {
       addresses: [...new Set(polls.flatMap(({ source, round }) => unansweredOf(source, round)))],
       isComplete: polls.every(({ round }) => round !== undefined),
     }
+  }
+
+  /** Set while the listed processes refuse the key of this process. */
+  get keyRefusal(): Reason | undefined {
+    const rounds = this.polls.flatMap(({ round }) => round ?? [])
+    return keyRefusalOf(rounds, this.host.keyIds)
   }
 
   /**
@@ -274,7 +283,10 @@ export class Search {
   }
 
   private sourceReasons(): Reason[] {
-    const isInDoubt = (this.host.isJoining() || this.isAlone) && !this.isExhaustive
+    const mayBeOutside = this.host.isJoining() || this.isAlone
+    const refusal = mayBeOutside ? this.keyRefusal : undefined
+    if (refusal !== undefined) return [refusal]
+    const isInDoubt = mayBeOutside && !this.isExhaustive
     return this.polls.flatMap(({ source, round }) =>
       round === undefined ? [] : reasonsOf(source, round, isInDoubt && !this.isRedundant(source)),
     )
@@ -297,7 +309,7 @@ export class Search {
       poll.round = round
       poll.roundAt = startedAt
       if (hasReachedAll(round)) poll.reachedAllAt = startedAt
-      const isRefused = isConclusive(round) && hasRefusals(round)
+      const isRefused = isConclusive(round) && mayHideOthers(round)
       poll.refusedSince = isRefused ? (poll.refusedSince ?? clock.now()) : undefined
       this.report()
     }

@@ -29,6 +29,7 @@ function searching(options, environment = {}) {
   const host = {
     clock: globalClock,
     logger: { info: vi.fn(), warn: vi.fn() },
+    keyIds: [],
     self: () => self,
     members: () => [self, { name: 'b' }],
     isJoining: () => true,

@@ -1,4 +1,6 @@
+import { keyId } from '@hearsay/memberlist/internal'
 import { sleep, within } from '../../common/timing.ts'
+import type { ClusterSettings } from '../../config/settings.ts'
 import type { Discovery } from '../../discovery/discovery.ts'
 import { Search } from '../../discovery/search.ts'
 import type { Feature } from '../feature.ts'
@@ -76,6 +78,7 @@ export class Joining implements Feature {
   private readonly createdAt: number
   private readonly copies: Copy[] = []
   private progressAt = Number.NEGATIVE_INFINITY
+  private bootstrapTimeoutMs = 0
   /** The remaining part of `bootstrapTimeoutMs`. */
   private leftMs = 0
   private sourceNames = ''
@@ -102,7 +105,7 @@ export class Joining implements Feature {
    */
   async join(
     sources: readonly Discovery[],
-    bootstrapTimeoutMs: number,
+    { bootstrapTimeoutMs, keys }: Pick<ClusterSettings, 'bootstrapTimeoutMs' | 'keys'>,
     completeSource: () => Discovery | undefined = () => undefined,
   ): Promise<void> {
     const { node } = this
@@ -112,6 +115,7 @@ export class Joining implements Feature {
       {
         clock,
         logger,
+        keyIds: keys.map(keyId),
         self: () => membership.self,
         members: () => membership.members,
         isJoining: () => node.phase === 'joining' || this.isUnsure,
@@ -128,6 +132,7 @@ export class Joining implements Feature {
     // Even after a slow start, allow at least half of `RESOLVE_MS` for meeting the peers.
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
+    this.bootstrapTimeoutMs = bootstrapTimeoutMs
     this.leftMs = bootstrapTimeoutMs
     const quiet = this.untilQuiet()
     const firstRound = Promise.race([search.start(), quiet])
@@ -250,12 +255,13 @@ export class Joining implements Feature {
 
   /**
    * Waits for the condition, or until `bootstrapTimeoutMs` is over. The timeout is extended while
-   * we are still receiving the peers' state.
+   * we are still receiving the peers' state, and starts anew for as long as our key is refused.
    */
   private async poll(isDone: () => boolean, fastUntil: number): Promise<void> {
     const { node } = this
     while (!isDone()) {
-      if (this.leftMs + (this.isCopying() ? LONGEST_EXTENSION_MS : 0) <= 0) {
+      if (this.isKeyRefused) this.leftMs = this.bootstrapTimeoutMs
+      else if (this.leftMs + (this.isCopying() ? LONGEST_EXTENSION_MS : 0) <= 0) {
         this.mayHaveMissedOthers = true
         this.hasTimedOut = true
         this.isUnconfirmed = true
@@ -282,7 +288,8 @@ export class Joining implements Feature {
     this.leftMs -= Math.min(clock.now() - since, timeoutMs + LATE_TIMER_MS)
   }
 
-  private isCopying(): boolean {
+  /** Whether the peers' state is arriving. */
+  isCopying(): boolean {
     const now = this.node.clock.now()
     for (const copy of this.copies) {
       const size = copy.measure() ?? 0
@@ -297,8 +304,18 @@ export class Joining implements Feature {
     return this.node.requests.stalledMs(...awaited, ...this.node.view.unknown) < STALLED_MS
   }
 
+  /**
+   * Whether the running processes refuse our key. We must not report ready then, because a deploy
+   * would stop them, and their state would be lost.
+   */
+  private get isKeyRefused(): boolean {
+    if (this.node.phase !== 'joining' || this.met.length > 0) return false
+    return this.search?.keyRefusal !== undefined
+  }
+
   private isComplete(): boolean {
     const { node } = this
+    if (this.isKeyRefused) return false
     // Keep waiting if the main thread of every joined process is blocked. We cannot copy their
     // claims now, and if we went on without them, those claims could be lost.
     if (node.view.joined.length > 0 && node.view.active.length === 0) return false
@@ -360,6 +377,7 @@ export class Joining implements Feature {
 
   private obstacle(): string {
     if (this.search?.nameHolder !== undefined) return 'Another process has its name.'
+    if (this.isKeyRefused) return 'The running processes refuse its key.'
     const { unknown } = this.node.view
     if (unknown.length > 0) {
       return `The state of ${listNames(unknown)} has not arrived; check that the link port is open.`

@@ -11,11 +11,15 @@ import {
   DEFAULT_PORT,
   endpointText,
   localFailure,
+  ownAddresses,
   shared,
+  wasTurnedAway,
   widening,
   within,
 } from '@hearsay/memberlist/internal'
 import type { AddressOutcome, JoinReport } from './messages.ts'
+
+type Result = Omit<AddressOutcome, 'address'>
 
 /** How many ports after the default one are tried on a host that was listed without a port. */
 const FALLBACK_PORTS = 15
@@ -36,7 +40,8 @@ const REJOIN_MS = 30_000
 /**
  * A process with peers scans a host's fallback ports only once per `REJOIN_MS`. That limit starts
  * this long after its first such scan. Until then it may scan after every lookup, because a short
- * outage may have hidden a process.
+ * outage may have hidden a process. For this long after its start, a process also joins an
+ * indirect address after every lookup.
  */
 const EAGER_MS = 10_000
 /** The maximum number of UDP pings to an address that refuses TCP. They are `PING_MS` apart. */
@@ -78,6 +83,7 @@ export class AddressJoiner {
   private readonly searched = new Set<string>()
   /** The addresses that have answered on UDP within `ANSWER_MS`. */
   private readonly running = new Map<string, CancelTimer>()
+  private readonly startedAt: number
   private firstSearchAt: number | undefined
   private isFirstRound = true
   private hasSearchedOwnHost = false
@@ -86,6 +92,7 @@ export class AddressJoiner {
   constructor(list: Memberlist, clock: Clock, hasFixedPort: boolean, hasRegistry = false) {
     this.list = list
     this.clock = clock
+    this.startedAt = clock.now()
     this.hasFixedPort = hasFixedPort
     this.hasRegistry = hasRegistry
     // Forget a departed member's address, so that the next process at that address is joined.
@@ -152,7 +159,8 @@ export class AddressJoiner {
     if (host !== this.list.local.host) return (await this.joinFallbackPorts(host)) ?? outcome
     // Try the other ports of our own host only once. A process that starts here later does the
     // same, and finds us.
-    if (!this.hasSearchedOwnHost) await this.joinFallbackPorts(host)
+    const found = this.hasSearchedOwnHost ? undefined : await this.joinFallbackPorts(host)
+    if (found?.refusesKey === true) return found
     this.hasSearchedOwnHost = true
     return { address, result: 'self' }
   }
@@ -229,40 +237,69 @@ export class AddressJoiner {
    */
   private async joinFallbackPorts(host: string): Promise<AddressOutcome | undefined> {
     let found: AddressOutcome | undefined
+    let refusal: AddressOutcome | undefined
     const attempts = Array.from({ length: FALLBACK_PORTS }, async (_, index) => {
       const outcome = await this.joinEndpoint(host, DEFAULT_PORT + 1 + index)
       if (outcome.result === 'joined' || outcome.result === 'self') found = outcome
+      else if (outcome.refusesKey === true) refusal = outcome
     })
     await within(this.clock, FALLBACK_TIMEOUT_MS, Promise.all(attempts), true)
-    return found
+    return found?.result === 'joined' ? found : (refusal ?? found)
   }
 
   private async joinEndpoint(host: string, port: number, name?: string): Promise<AddressOutcome> {
     const address = endpointText(host, port)
     const recent = this.reached.get(address)
-    if (recent !== undefined && !this.isAlone) return recent
+    const isEarly = this.clock.now() < this.startedAt + EAGER_MS
+    if (recent !== undefined && !this.isAlone && !(recent.isIndirect && isEarly)) return recent
     return await shared(this.joining, address, async () => {
       try {
         const target = name === undefined ? address : `${name}/${address}`
-        const { joined } = await this.list.internal.joinListed([target])
-        const outcome: AddressOutcome = { address, result: joined > 0 ? 'joined' : 'self' }
+        const outcome = { address, ...(await this.joinAllBehind(target, host)) }
         this.reached.set(address, outcome)
         this.clock.after(REJOIN_MS, () => this.reached.delete(address))
         return outcome
       } catch (error) {
-        return { address, ...this.classify(error, host, address) }
+        return { address, ...(await this.classify(error, host, address)) }
       }
     })
   }
 
-  private classify(error: unknown, host: string, address: string): Omit<AddressOutcome, 'address'> {
+  /**
+   * Joins the target. A load balancer may lead to another newcomer first, so an indirect address is
+   * joined again for as long as that adds members.
+   */
+  private async joinAllBehind(target: string, host: string): Promise<Result> {
+    const { list } = this
+    const before = list.members.length
+    const { joined } = await list.internal.joinListed([target])
+    const result = joined > 0 ? 'joined' : 'self'
+    const isDirect =
+      this.isHere(host) ||
+      list.members.some((each) => each.host === host) ||
+      ownAddresses().includes(host)
+    if (isDirect) return { result }
+    if (list.members.length > before) await this.joinAllBehind(target, host).catch(() => undefined)
+    return { result, isIndirect: true }
+  }
+
+  private async classify(error: unknown, host: string, address: string): Promise<Result> {
     if (!(error instanceof MemberlistError)) return { result: 'failed', problem: String(error) }
     if (error.code === 'ERR_NAME_TAKEN') {
       this.nameTaken = error.message
       return { result: 'joined' }
     }
     const outcomes = error.data['outcomes'] as readonly JoinOutcome[] | undefined
-    const { message, data } = outcomes?.[0]?.error ?? error
+    const outcome = outcomes?.[0]
+    const { message, data } = outcome?.error ?? error
+    // A member with another key replies. An idle sidecar, or another `app`, closes without a word.
+    if (outcome !== undefined && wasTurnedAway(outcome) && !CUT_OFF.includes(data['reason'])) {
+      // A reply in another key needs no check, which a load balancer might send back to us.
+      const refusesKey =
+        data['reason'] === 'undecryptable' ||
+        (await this.list.internal.findMismatch(outcome))?.kind === 'key'
+      if (refusesKey) return { result: 'failed', problem: message, refusesKey }
+    }
     // A connection that we could not even attempt does not show that the port is closed. But if
     // IPv6 is turned off, as in many containers, no process can listen on `::1`.
     const lacksIPv6 = data['reason'] === 'EADDRNOTAVAIL' && host.includes(':')
@@ -272,8 +309,8 @@ export class AddressJoiner {
     if (!CUT_OFF.includes(data['reason'])) return { result: 'failed', problem: message }
     const problem =
       `${address} accepted the connection and closed it without replying. Either a proxy or a mesh ` +
-      'sidecar is there whose application is not running yet, or that process has another `app` ' +
-      'or key, or is overloaded.'
+      'sidecar is there whose application is not running yet, or that process has another `app`, ' +
+      'or is overloaded.'
     return { result: 'failed', problem }
   }
 }

@@ -138,6 +138,13 @@ export interface AddressOutcome {
   readonly problem?: string | undefined
   /** True if the result is `failed`, but a member at the address answers on UDP. */
   readonly isRunning?: boolean | undefined
+  /** True if the result is `failed`, because the member at the address has another gossip key. */
+  readonly refusesKey?: boolean | undefined
+  /**
+   * True if the result is `self` or `joined`, but no member advertises that host. It may be a load
+   * balancer with further processes behind it.
+   */
+  readonly isIndirect?: boolean | undefined
 }
 
 export interface JoinReport {

@@ -1,0 +1,171 @@
+// @module-tag slow
+import { describe, expect, it, vi } from 'vitest'
+import { Deployment } from '../../src/testing/deployment.ts'
+
+const [oldKey, newKey] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64'))
+const bootstrapTimeoutMs = 8_000
+const withKey = (key) => ({ key, bootstrapTimeoutMs })
+const isReady = ({ cluster }) => cluster.health().ready
+
+describe('A new process whose key the running process refuses', () => {
+  async function deployed(options = withKey(newKey)) {
+    const world = new Deployment(1)
+    const old = await world.join(withKey(oldKey))
+    const fresh = world.start(options)
+    await world.advance(3 * bootstrapTimeoutMs)
+    return { world, old, fresh, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() }
+  }
+
+  it('stays unready beyond bootstrapTimeoutMs', async () => {
+    await using deploy = await deployed()
+    expect([deploy.old, deploy.fresh].map(isReady)).toEqual([true, false])
+  })
+
+  it('stays unready if it has no key at all', async () => {
+    await using deploy = await deployed({ insecure: true, bootstrapTimeoutMs })
+    expect(deploy.fresh.cluster.health().reasons[0].code).toBe('key-refused')
+    expect(isReady(deploy.fresh)).toBe(false)
+  })
+
+  it('grants no claim', async () => {
+    await using deploy = await deployed()
+    const claim = deploy.fresh.cluster.claim('job', { ttlMs: 600_000 })
+    expect(await deploy.world.during(claim)).toBe(false)
+  })
+
+  it('says how to change a key on purpose', async () => {
+    await using deploy = await deployed()
+    const message = expect.stringContaining('HEARSAY_KEY=OLD,NEW')
+    expect(deploy.fresh.cluster.health().reasons).toContainEqual({ code: 'key-refused', message })
+    expect(deploy.fresh.warnings).toContainEqual(message)
+  })
+
+  it('names the reading of a key that has two', async () => {
+    await using deploy = await deployed(withKey('0123456789abcdef'.repeat(2)))
+    expect(deploy.fresh.warnings.join()).toContain('read as 16 bytes')
+  })
+
+  it('stays unready while the running process is briefly unreachable', async () => {
+    await using deploy = await deployed({ key: newKey, bootstrapTimeoutMs: 20_000 })
+    deploy.world.partition([deploy.old])
+    await deploy.world.advance(14_000)
+    expect(isReady(deploy.fresh)).toBe(false)
+  })
+
+  it('becomes ready once the running process has been stopped', async () => {
+    await using deploy = await deployed()
+    await deploy.old.stop()
+    await deploy.world.advance(3_000)
+    expect(isReady(deploy.fresh)).toBe(true)
+  })
+})
+
+it.each([
+  [2, 2, false],
+  [1, 2, true],
+])(
+  'beside %i running processes with another key, %i new processes that accept each other become ready: %s',
+  async (running, starting, expected) => {
+    await using world = new Deployment(1)
+    for (let count = 0; count < running; count++) await world.join(withKey(oldKey))
+    const fresh = Array.from({ length: starting }, () => world.start(withKey(newKey)))
+    await world.advance(2 * bootstrapTimeoutMs)
+    expect(fresh.map(isReady)).toEqual([expected, expected])
+  },
+)
+
+it('a process joins its cluster although another listed process refuses its key', async () => {
+  await using world = new Deployment(1)
+  await world.join(withKey(oldKey))
+  for (const _ of [1, 2, 3]) world.start(withKey(newKey), { dnsLagMs: 0 })
+  await world.advance(2 * bootstrapTimeoutMs)
+  const late = await world.join(withKey(newKey))
+  expect(isReady(late)).toBe(true)
+})
+
+it('a process with a coordinator stays unready if a process that only `join` lists refuses its key', async () => {
+  await using world = new Deployment(1)
+  await world.join(withKey(oldKey))
+  const fresh = world.start({ ...withKey(newKey), coordinator: world.coordinator() })
+  await world.advance(3 * bootstrapTimeoutMs)
+  expect(isReady(fresh)).toBe(false)
+})
+
+it('an address that closes connections without a reply, like an idle sidecar, is no refusal', async () => {
+  await using world = new Deployment(1)
+  const other = await world.join({ ...withKey(oldKey), app: 'other' })
+  const fresh = world.start({ ...withKey(newKey), join: [`${other.machine.host}:7946`] })
+  await world.advance(2 * bootstrapTimeoutMs)
+  expect(isReady(fresh)).toBe(true)
+})
+
+describe('A new process whose join address is a load balancer', () => {
+  const BALANCER = '10.9.9.9'
+
+  /** Starts a process whose connections to the balancer go to the process that `pick` returns. */
+  function startBehind(world, pick, options = {}) {
+    const process = world.start({ ...options, join: [`${BALANCER}:7946`] })
+    const { machine } = process
+    const connect = machine.connect.bind(machine)
+    let turn = 0
+    vi.spyOn(machine, 'connect').mockImplementation((request, done) => {
+      const host = request.host === BALANCER ? pick(turn++).machine.host : request.host
+      connect({ ...request, host }, done)
+    })
+    return process
+  }
+
+  async function withWonClaim(world) {
+    const old = await world.join({ join: [] })
+    await old.cluster.map('m').set('k', 1)
+    await old.cluster.claim('job', { ttlMs: 600_000 })
+    return old
+  }
+
+  it('has the maps when it is ready, although its first connections come back to it', async () => {
+    await using world = new Deployment(1)
+    const old = await withWonClaim(world)
+    const fresh = startBehind(world, (turn) => (turn < 3 ? fresh : old))
+    await world.during(fresh.cluster.ready({ members: 1 }))
+    expect(fresh.cluster.map('m').get('k')).toBe(1)
+  })
+
+  it('has the maps when it is ready, although it first meets another newcomer', async () => {
+    await using world = new Deployment(1)
+    const old = await withWonClaim(world)
+    const other = world.start({ join: ['nowhere.test'] })
+    await world.advance(100)
+    const fresh = startBehind(world, (turn) => (turn < 1 ? other : old))
+    await world.during(fresh.cluster.ready({ members: 1 }))
+    expect(fresh.cluster.map('m').get('k')).toBe(1)
+  })
+
+  it.each(['itself', 'another newcomer'])(
+    'wins no taken claim if the balancer leads only to %s for 4 s',
+    async (whom) => {
+      await using world = new Deployment(1)
+      const old = await withWonClaim(world)
+      const until = world.now + 4_000
+      const other = whom === 'itself' ? undefined : startBehind(world, () => fresh)
+      const fresh = startBehind(world, () => (world.now < until ? (other ?? fresh) : old))
+      await world.during(fresh.started)
+      expect(await world.during(fresh.cluster.claim('job', { ttlMs: 600_000 }))).toBe(false)
+    },
+  )
+
+  it('stays unready with a wrong key, although every second connection comes back to it', async () => {
+    await using world = new Deployment(1)
+    const old = await world.join({ ...withKey(oldKey), join: [] })
+    const fresh = startBehind(world, (turn) => (turn % 2 === 0 ? fresh : old), withKey(newKey))
+    await world.advance(3 * bootstrapTimeoutMs)
+    expect(isReady(fresh)).toBe(false)
+  })
+
+  it('is ready within a second if it is the first, and wins a claim', async () => {
+    await using world = new Deployment(1)
+    const first = startBehind(world, () => first)
+    await world.advance(1_000)
+    expect(isReady(first)).toBe(true)
+    expect(await world.during(first.cluster.claim('job', { ttlMs: 1_000 }))).toBe(true)
+  })
+})
