@@ -1,7 +1,11 @@
 import { listNames } from './health.ts'
+import { Joining } from './lifecycle/joining.ts'
 import type { ClusterNode } from './node.ts'
 
-const LONGEST_WAIT_MS = 10_000
+/** How long we wait for a copy that shows no progress. */
+const PATIENCE_MS = 10_000
+/** How long we still wait after the copy was last seen to advance. */
+const PAUSE_MS = 4_000
 
 /** A member that has a replica of the maps. */
 interface CopySource {
@@ -23,7 +27,7 @@ export class InitialCopy {
    * then on, `SharedWrites` ensures that a lease's next holder sees the previous holder's writes.
    */
   private isOver = false
-  private waitingSince: number | undefined
+  private givesUpAt: number | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -39,27 +43,40 @@ export class InitialCopy {
   }
 
   get isWaiting(): boolean {
-    return this.waitingSince !== undefined && !this.isOver && this.awaited().length > 0
+    return this.givesUpAt !== undefined && !this.isOver && this.awaited().length > 0
   }
 
   /**
-   * Returns the reason why no lease may be acquired yet, if any. After `LONGEST_WAIT_MS`, counted
-   * from the first call that returned a reason, it warns and gives up waiting.
+   * Returns the reason why no lease may be acquired yet, if any. If the copy does not advance,
+   * it warns and gives up waiting.
    */
   obstacle(): string | undefined {
     const awaited = this.isOver ? [] : this.awaited()
     if (awaited.length === 0) return undefined
     const { clock, logger } = this.node
     const names = listNames(awaited)
-    this.waitingSince ??= clock.now()
-    if (clock.now() < this.waitingSince + LONGEST_WAIT_MS) {
-      return `This process is still copying the maps of ${names}.`
-    }
+    const now = clock.now()
+    this.givesUpAt ??= now + PATIENCE_MS
+    if (this.isAdvancing(awaited)) this.givesUpAt = Math.max(this.givesUpAt, now + PAUSE_MS)
+    if (now < this.givesUpAt) return `This process is still copying the maps of ${names}.`
     this.isOver = true
     logger.warn(
-      `This process has not copied the maps of ${names} within ${LONGEST_WAIT_MS} ms, and takes locks, singletons and objects without them. Their work may miss what the last holder wrote. A process may be blocked, or its link port closed.`,
+      `This process has not copied the maps of ${names}, because nothing arrives, and takes locks, singletons and objects without them. Their work may miss what the last holder wrote. A process may be blocked, or its link port closed.`,
     )
     return undefined
+  }
+
+  /**
+   * Whether data arrives, or a source is known to be alive and only blocked. `Joining` limits how
+   * long that can last.
+   */
+  private isAdvancing(awaited: readonly string[]): boolean {
+    const { node } = this
+    if (node.phase !== 'joining') return false
+    return (
+      node.use(Joining).isCopying() ||
+      node.membership.peers.some(({ name, isStuck }) => isStuck && awaited.includes(name))
+    )
   }
 
   /**

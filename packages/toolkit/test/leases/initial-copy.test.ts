@@ -62,3 +62,24 @@ it('the first process does not wait for the replicated maps of a process that st
   expect(all[0].cluster.members).toHaveLength(2)
   expect(await read(all[0], { timeoutMs: 100 })).toBeUndefined()
 })
+
+it('a new process waits for a slow copy of the replicated maps as long as it advances', {
+  tags: 'slow',
+}, async () => {
+  const { world, coordinator, all } = await deployWithCoordinator(1)
+  const map = all[0].cluster.map('m')
+  for (let index = 0; index < 400; index++) await map.set(`a${index}`, 'x'.repeat(1_000))
+  world.network.throttle(1, { kbitPerSecond: 128, sendBufferBytes: 2 ** 16 })
+  const { cluster } = await world.join({ coordinator })
+  const size = cluster.lock('x', () => cluster.map('m').size, { timeoutMs: 60_000 })
+  expect(await world.during(size)).toBe(400)
+})
+
+it('a new process waits for the replicated maps of a process that is blocked for over 10 s', {
+  tags: 'slow',
+}, async () => {
+  const { world, coordinator, all } = await withInvoice(1)
+  all[0].block(20_000)
+  const newcomer = await world.join({ coordinator })
+  expect(await read(newcomer, { timeoutMs: 60_000 })).toBe('paid')
+})
