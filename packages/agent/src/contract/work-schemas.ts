@@ -14,7 +14,7 @@ export const maxRows = 5_000
 const amount = z.number().nonnegative()
 const silent = z
   .array(text)
-  .describe('Members that did not answer, or whose release is too old. Their data is missing')
+  .describe('Members that did not answer. Their data is missing')
 const timeout = flagText(readDuration(1, 3_600_000)).describe(
   'How long to wait for a member that does not answer; default 2s',
 )
