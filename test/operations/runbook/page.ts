@@ -59,7 +59,9 @@ function stable(text: string): string {
       isOurs = (isDoctor && !hasAsked) || /^.*\$ hearsay (keys|kv)/.test(line)
       hasAsked ||= isDoctor
     }
-    if (command !== null || isOurs) kept.push(line)
+    // Whether a cut-off agent already counts the others as down depends on the moment too.
+    const namesLost = /^Warning: .* (is down|are down|could not be asked)\./.test(line)
+    if (command !== null || (isOurs && !namesLost)) kept.push(line)
   }
   return kept
     .join('\n')
