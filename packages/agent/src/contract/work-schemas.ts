@@ -12,9 +12,7 @@ const outcomes = ['running', 'done', 'failed', 'undecided', 'lost'] as const
 export const maxRows = 5_000
 
 const amount = z.number().nonnegative()
-const silent = z
-  .array(text)
-  .describe('Members that did not answer. Their data is missing')
+const silent = z.array(text).describe('Members that did not answer. Their data is missing')
 const timeout = flagText(readDuration(1, 3_600_000)).describe(
   'How long to wait for a member that does not answer; default 2s',
 )
