@@ -1,7 +1,7 @@
 export function readFlags<Name extends string>(
   title: string,
   numbers: Record<Name, [value: number, meaning: string]>,
-): Record<Name, number>
+): Record<Name, number> & { readonly library?: string }
 export function progress(text: string): void
 export class Report {
   constructor(title: string, flags: object, settings: Record<string, string>)

@@ -1,4 +1,4 @@
-// What an operator sees and can do when the host of one of two processes has died.
+// The default vote across hosts: with several workers on each, and when one of two has died.
 import { expect, it } from 'vitest'
 import {
   createNetwork,
@@ -12,6 +12,21 @@ import {
 const PATIENCE_MS = 60_000
 const env = { HEARSAY_TOKEN: 'a-token-for-this-test' }
 const claim = (cluster, key) => cluster.claim(key, { ttlMs: 600_000, timeoutMs: 20_000 })
+
+it('only the workers of the larger side win claims when a host is cut off', async () => {
+  const network = await createNetwork()
+  const hosts = network.publish(network.hosts(3))
+  const all = []
+  for (const host of [...hosts, ...hosts]) all.push(await startMember({ host }))
+  await Promise.all(all.map((each) => each.run((cluster) => cluster.ready({ members: 6 }))))
+  const [first, second, , beside] = all
+  expect(await first.run(claim, 'before')).toBe(true)
+
+  network.cut([hosts[0]], hosts.slice(1))
+  const results = await Promise.all([first, beside, second].map((each) => each.run(claim, 'cut')))
+  expect(results).toEqual([false, false, true])
+  expect(await second.run(claim, 'before')).toBe(false)
+})
 
 it('`doctor` names the silent process, and `forget` at an agent lets the other go on', async () => {
   const network = await createNetwork()

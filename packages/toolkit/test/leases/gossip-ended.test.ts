@@ -49,6 +49,8 @@ describe('a process whose gossip thread has ended', () => {
       await world.advance(3_000)
       endGossip(all[0])
       const newcomer = await world.join()
+      // One newcomer alone does not outnumber the address that gives no answer.
+      if (count === 1) await world.join()
       runs.add(newcomer)
       await world.advance(60_000)
       expect(runs.running).toHaveLength(1)

@@ -8,6 +8,8 @@ const CALM_MS = 2_000
 const ROUND_TRIPS = 10
 /** The first process waits this long if stale DNS lists addresses that refuse. */
 const REFUSED_MS = 6_000
+/** A joining process repeats its lookup this often. */
+const LOOKUP_MS = 1_000
 const SLOWEST_KBIT = 64
 /** On the slowest line, a new process has a free lock this long after its copy of the maps. */
 const AFTER_COPY_MS = 5_000
@@ -20,7 +22,9 @@ export function longestWaitMs(fleet: Fleet, caller: Replica): number {
   if (troubles.length === 0) {
     if (episode.change === 'rolling deploy' && sizeBefore === 1) return Infinity
     const isFirst = episode.change === 'one restart' && sizeBefore === 1 && !plan.hasCoordinator
-    return CALM_MS + travelMs + (isFirst && plan.dnsLagMs > 0 ? REFUSED_MS : 0)
+    // At a new address, the first process waits until DNS lists it.
+    const staleMs = Math.max(REFUSED_MS, plan.dnsLagMs + LOOKUP_MS)
+    return CALM_MS + travelMs + (isFirst && plan.dnsLagMs > 0 ? staleMs : 0)
   }
   const blocked = fleet.onlyBlocked
   const isPromised = blocked !== undefined && blocked !== caller && running.length > plan.minimum

@@ -1,8 +1,8 @@
 // The names under which processes exchange data about claims and leases. They are part of the wire
 // format, so all releases must agree on them. docs/internals/leases.md explains the protocol.
 //
-// Except for the two requests, each name identifies an entry of the member state, which is the data that
-// every process announces about itself to all others.
+// Except for the two requests, each name identifies an entry of the member state, which is the
+// data that every process announces about itself to all others.
 
 /** The request handler that receives the messages of the vote on claims and leases. */
 export const MESSAGES = 'hearsay:leases'

@@ -107,7 +107,7 @@ export interface Lease extends Grant {
    *
    * The signal normally aborts before another process can get the lease, but that is not
    * guaranteed. A process that is paused, or whose event loop is blocked, learns of the loss only
-   * when it resumes. With neither a coordinator nor `minimum`, each side of a network split of 5 s
+   * when it resumes. With `minimum: 1` and no coordinator, each side of a network split of 5 s
    * or more can have its own holder. And a coordinator that loses writes, or whose clock jumps
    * forward, can grant the lease again early. Use `fence` or `token` to refuse the writes of a
    * former holder.

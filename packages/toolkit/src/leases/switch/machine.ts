@@ -78,7 +78,7 @@ export interface Facts {
   readonly isMarked: boolean
   /**
    * Processes with no coordinator configured may be running on the other side of a network split.
-   * This is assumed if we reach fewer than `minimum` processes while `isEstablished` is false in
+   * This is assumed if we are a minority, or below `minimum`, while `isEstablished` is false in
    * the coordinator's record.
    */
   readonly isCutOff: boolean
@@ -142,8 +142,8 @@ export const TRANSITIONS: readonly Transition[] = [
   // coordinator configured clears `isEstablished` in the coordinator's record. While cut off, we
   // read that record every second.
   //
-  // If the flag is cleared, require the peers' vote too. Our side has fewer than `minimum`
-  // processes, so the vote renews nothing and our leases end.
+  // If the flag is cleared, require the peers' vote too. Our side is a minority, or below
+  // `minimum`, so the vote renews nothing and our leases end.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]
