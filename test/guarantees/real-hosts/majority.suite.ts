@@ -48,7 +48,7 @@ it('`doctor` names the silent process, and `forget` at an agent lets the other g
     'doctor names the ways out',
     async () => {
       const { text } = await hearsay('doctor', '--output', 'table')
-      expect(text).toMatch(/no majority without dead.*start replacements.*hearsay forget dead/)
+      expect(text).toMatch(/no majority.*split: dead.*start replacements.*hearsay forget dead/)
     },
     PATIENCE_MS,
   )

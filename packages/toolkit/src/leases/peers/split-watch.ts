@@ -77,5 +77,5 @@ export function splitProblem({ machine: { majority } }: Driver): string | undefi
     unanswered.length > names.length
       ? [listNames(unanswered), 'remove their addresses from `join`']
       : [listNames(names), `run \`hearsay forget ${names[0]}\` for each`]
-  return `This process grants no claims, locks or singletons, because its side is no majority without ${who}. They do not answer, and may be running behind a network split. Repair the network. If they are gone for good, start replacements, or ${remedy}. With \`minimum: 1\` (HEARSAY_MINIMUM), each side of a split goes on, and jobs can run twice.`
+  return `This process grants no claims, locks or singletons, because it reaches no majority. These processes do not answer, and may be running behind a network split: ${who}. Repair the network. If they are gone for good, start replacements, or ${remedy}. With \`minimum: 1\` (HEARSAY_MINIMUM), each side of a split goes on, and jobs can run twice.`
 }
