@@ -167,7 +167,9 @@ export class Process implements Host {
       else if (!this.failed.has(other)) {
         this.failed.add(other)
         machine.onDeparture(other.self, other.hasLeft ? 'left' : 'failed')
-        if (other.hasLeft) machine.onEnded(other.self)
+        if (!other.hasLeft) continue
+        machine.majority.remove(other.self)
+        machine.onEnded(other.self)
       }
     }
     machine.tick()
@@ -253,6 +255,8 @@ export class World {
   troubledUntil = 0
   private readonly size: number
   private readonly winners: Process[] = []
+  /** The winners that decided behind a split, after they had left blocked processes out. */
+  private readonly winnersWithoutBlocked = new Set<Process>()
   private token = 0
   private wereAllLost = false
 
@@ -328,6 +332,7 @@ export class World {
     const wasLost = (winner: Process): boolean =>
       winner.crashedAt <= this.time ||
       winner.stalledUntil - winner.stalledSince >= 10_000 ||
+      this.winnersWithoutBlocked.has(winner) ||
       this.isSplit
     const isWarned = this.warnings > 0 || this.wereAllLost
     for (const winner of this.winners) {
@@ -336,6 +341,7 @@ export class World {
       this.violations.push(`${winner.self} and ${process.self} both won the claim`)
     }
     this.winners.push(process)
+    if (this.hasLeftOutBlocked(process)) this.winnersWithoutBlocked.add(process)
   }
 
   granted(process: Process, token: number): void {
@@ -370,6 +376,15 @@ export class World {
     // By default, a split excuses nothing, unless a new process has made its smaller side a majority.
     if (this.keepsMajority && this.processes.length === this.size) return false
     return !this.isHealed && this.cuts.some(({ isSplit }) => isSplit)
+  }
+
+  /** Whether the other side of a split has no acceptor, because all its processes seemed blocked. */
+  private hasLeftOutBlocked(process: Process): boolean {
+    const far = this.processes.filter((each) => this.splitSince(process, each) <= this.time)
+    const acceptors = process.machine.epochs.current?.acceptors ?? []
+    const isLeftOut = (each: Process): boolean =>
+      process.statusOf(each.self) === 'stuck' && !acceptors.includes(each.self)
+    return far.length > 0 && far.every(isLeftOut)
   }
 
   /** A second winner that began its stall before the first one's has been able to ask it. */
