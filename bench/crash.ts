@@ -13,6 +13,7 @@ const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
   turns: [3, 'runs in which one member is killed'],
   many: [5, 'runs in which several members are killed'],
+  lone: [3, 'runs in which only one of many members survives, of ten minutes each'],
   small: [5, 'members of the first cluster'],
   large: [20, 'members of the second cluster; 0: none'],
   largest: [60, 'members of the third cluster; 0: none'],
@@ -84,12 +85,15 @@ const report = new Report(TITLE, flags, {
     'random in every run. Members that are killed together share a prefix, like those of one host',
 })
 const thirdOf = (size: number): Row => ({ size, killed: Math.round(size / 3), turns: flags.many })
+const allButOneOf = (size: number): Row => ({ size, killed: size - 1, turns: flags.lone })
 const plan: Row[] = [
   { size: flags.small, killed: 1, turns: flags.turns },
   { size: flags.large, killed: 1, turns: flags.turns },
   thirdOf(flags.large),
   thirdOf(flags.largest),
   { size: 3, killed: 2, turns: flags.many },
+  allButOneOf(Math.floor(flags.large / 2)),
+  allButOneOf(flags.large),
 ]
 const rows: string[][] = []
 for (const row of plan.filter(({ size, turns }) => size > 1 && turns > 0)) {
