@@ -5,7 +5,7 @@ import { lan, Memberlist, MemoryNetwork } from '@hearsay/memberlist'
 import { Serf } from '@hearsay/serf'
 import { scenarioFrom } from '@hearsay/simulator'
 import { createTestNetwork } from 'hearsay/testing'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { defaultKvSettings } from '../../packages/kv/src/settings.ts'
 import { ignoreStalls } from '../support/stalls.ts'
 
@@ -92,4 +92,16 @@ it("undefined overrides do not replace the values in a scenario's file", () => {
   const file = { scenario: 'crash', nodes: 7, profile: 'wan' }
   const over = allUndefined(['nodes', 'profile', 'settings', 'rules', 'network', 'forMs'])
   expect(scenarioFrom(file, 'file', over)).toEqual(scenarioFrom(file, 'file'))
+})
+
+it('a member treats a signal or delegate of null as missing', async () => {
+  const network = new MemoryNetwork()
+  const start = async (host) => {
+    const transport = await network.transport({ host, port: 7_946 })
+    return await Memberlist.create({ name: host, transport, delegate: null })
+  }
+  const [one, two] = [await start('10.0.0.1'), await start('10.0.0.2')]
+  onTestFinished(() => Promise.all([one.shutdown(), two.shutdown()]))
+  expect(await one.join(['10.0.0.2'], { signal: null })).toMatchObject({ joined: 1 })
+  await one.sendReliable('10.0.0.2', 'hi', { signal: null })
 })

@@ -12,7 +12,7 @@ const watches = new WeakMap<AbortSignal, Watch>()
  * one is added. A signal that is missing, or has aborted already, never calls the listener.
  */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
-  if (signal === undefined || signal.aborted) return () => undefined
+  if (signal == null || signal.aborted) return () => undefined
   const { listeners, callAll } = watches.get(signal) ?? watch(signal)
   if (listeners.size === 0) signal.addEventListener('abort', callAll)
   listeners.add(listener)

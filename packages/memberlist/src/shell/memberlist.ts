@@ -124,7 +124,7 @@ export class Memberlist implements AsyncDisposable {
       const prepared = fitted(named(checked, transport.local), transport)
       checkMeta(meta, undefined, metaRoom(prepared))
       const advertise = advertised(options, transport.local)
-      const { delegate = {}, logger } = options
+      const { logger } = options
       const isAddressAutomatic =
         options.advertise?.host === undefined && isWildcardHost(transport.local.host)
       return new Memberlist(
@@ -136,7 +136,7 @@ export class Memberlist implements AsyncDisposable {
           isAddressAutomatic,
           isAddressGiven: (options.advertise?.host ?? options.advertise?.port) !== undefined,
           meta,
-          delegate,
+          delegate: options.delegate ?? {},
           logger,
         }),
         {

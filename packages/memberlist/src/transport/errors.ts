@@ -28,7 +28,7 @@ export async function untilAborted<Result>(
   signal: AbortSignal | undefined,
   doing: string,
 ): Promise<Result> {
-  if (signal === undefined) return await begun
+  if (signal == null) return await begun
   let unwatch: (() => void) | undefined
   const given = new Promise<never>((_resolve, reject) => {
     const aborted = (): void => reject(abortedError(signal, doing))

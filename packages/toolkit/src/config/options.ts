@@ -19,6 +19,10 @@ export function checkOptions(options: JoinClusterOptions): void {
     refuse(`\`${absent}\``, 'set or left out', null)
   const { name, join, meta, logger, coordinator } = options
   if (name === '') refuse('`name`', 'text', name)
+  for (const option of ['app', 'name'] as const) {
+    const text = options[option]
+    if (text !== text?.trim()) refuse(`\`${option}\``, 'text without spaces around it', text)
+  }
   if (join !== undefined && !isJoin(join)) {
     refuse('`join`', "'auto' or a list such as ['10.0.0.5'], or a function that returns one", join)
   }

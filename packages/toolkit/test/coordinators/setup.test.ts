@@ -86,6 +86,10 @@ it('joinCluster suggests `app` for the unknown option `label`', () => {
   expect(() => checkOptions({ label: 'shop' })).toThrow('Did you mean app?')
 })
 
+it.each(['app', 'name'])('joinCluster refuses spaces around `%s`', (option) => {
+  expect(() => checkOptions({ [option]: 'shop ' })).toThrow(new RegExp(`${option}.*without spaces`))
+})
+
 it('sslrootcert=system in a PostgreSQL URL becomes sslmode=verify-full', () => {
   expect(driverOptions('postgres://db/shop?sslmode=require&sslrootcert=system&a=%20')).toEqual({
     connectionString: 'postgres://db/shop?a=%20&sslmode=verify-full',
