@@ -23,6 +23,7 @@ interface Envelope {
 export class HearsayPubSub extends PubSub {
   private readonly id = randomUUID()
   private readonly relay = new Relay<Envelope>('graphql-subscriptions', {
+    throws: true,
     receive: ({ by, trigger, payload }) => {
       if (by !== this.id) void super.publish(trigger, payload)
     },

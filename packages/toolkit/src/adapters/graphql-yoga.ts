@@ -18,6 +18,7 @@ interface Envelope {
 export class HearsayEventTarget extends EventTarget {
   private readonly id = randomUUID()
   private readonly relay = new Relay<Envelope>('graphql-yoga', {
+    throws: true,
     receive: ({ by, type, detail }) => {
       if (by !== this.id) super.dispatchEvent(new CustomEvent(type, { detail }))
     },

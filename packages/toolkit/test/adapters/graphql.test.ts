@@ -74,3 +74,23 @@ it('GraphQL subscribers on the publishing server get a payload synchronously, an
   expect(here).toEqual(['1,2', '1,2'])
   await expect.poll(() => [there, here.length]).toEqual([['1,2', '1,2'], 2])
 })
+
+it.each([
+  ['ERR_DATA', (payload) => Object.assign(payload, { self: payload })],
+  ['ERR_TOO_LARGE', () => new Uint8Array(2 ** 24 + 1)],
+])('a GraphQL payload that other servers cannot get fails with %s', async (code, make) => {
+  const [pubsub, payload] = [new HearsayPubSub(), make({})]
+  const yoga = createPubSub({ eventTarget: new HearsayEventTarget() })
+  // Yoga's call has returned before the adapter has found its cluster.
+  yoga.publish('order', payload)
+  for (const _ of ['before it has found the cluster', 'afterwards'])
+    await expect(pubsub.publish('ORDER', payload)).rejects.toMatchObject({ code })
+  expect(() => yoga.publish('order', payload)).toThrow(expect.objectContaining({ code }))
+})
+
+it('a GraphQL publish does not fail a running mutation after the process has left', async () => {
+  const pubsub = new HearsayPubSub()
+  await pubsub.subscribe('ORDER', () => undefined)
+  await cluster.leave()
+  await expect(pubsub.publish('ORDER', 1)).resolves.toBeUndefined()
+})

@@ -20,6 +20,8 @@ export interface SendOptions {
    * of converting it.
    */
   readonly exact?: boolean
+  /** If true, `send` throws for a message that is too large or cannot be encoded. */
+  readonly throws?: boolean
 }
 
 export interface SubscribeOptions {
@@ -57,15 +59,15 @@ export class Channel<Message extends object> {
   }
 
   /**
-   * Sends a message. Never throws or rejects, because libraries call it in places where an
-   * exception would end the process. After this process has left the cluster, the message is
-   * dropped and the promise resolves at once.
+   * Sends a message. By default it never throws or rejects, because libraries call it in places
+   * where an exception would end the process. After this process has left the cluster, the message
+   * is dropped and the promise resolves at once.
    * @returns a promise that resolves when the connections have accepted the message, or false if
    * the message is too large or cannot be encoded
    */
   send(
     message: Message,
-    { self = false, exact = false }: SendOptions = {},
+    { self = false, exact = false, throws = false }: SendOptions = {},
   ): Promise<unknown> | false {
     try {
       try {
@@ -76,6 +78,7 @@ export class Channel<Message extends object> {
       }
     } catch (error) {
       const isClosed = codeOf(error) === 'ERR_CLOSED'
+      if (throws && !isClosed) throw error
       if (isClosed ? !warnedOfLeaving.has(this.cluster) : !exact) this.warn(error)
       if (isClosed) warnedOfLeaving.add(this.cluster)
       return isClosed && Promise.resolve()

@@ -5,7 +5,7 @@ import { snapshot } from './snapshot.ts'
 
 interface RelayOptions<Message>
   extends AdapterOptions,
-    Pick<SendOptions, 'self'>,
+    Pick<SendOptions, 'self' | 'throws'>,
     Pick<SubscribeOptions, 'missed'> {
   readonly receive: (message: Message, cluster: Cluster) => void
   /** Called once the process has joined. */
@@ -36,21 +36,30 @@ export class Relay<Message extends object> {
     this.opened = this.open(name)
   }
 
-  /** Sends a message without waiting, for libraries whose API is synchronous. */
+  /**
+   * Sends a message without waiting, for libraries whose API is synchronous. Before the process has
+   * joined, an invalid message is logged even with `throws`, because the caller has returned.
+   */
   send(message: Message): void {
-    if (!this.isClosed) this.whenOpen(message, (copy) => void this.transmit(copy))
+    const hasCaller = this.joined !== undefined
+    if (!this.isClosed) this.whenOpen(message, (copy) => void this.transmit(copy, hasCaller))
   }
 
   /**
    * Resolves when the connections have accepted the message, or when sending has failed. It
-   * resolves earlier if the memory budget has no room for another waiting call. Never rejects.
+   * resolves earlier if the memory budget has no room for another waiting call. Rejects only with
+   * the option `throws`.
    */
   sendAndWait(message: Message): Promise<void> {
     if (this.isClosed) return Promise.resolve()
-    return new Promise((resolve) =>
+    return new Promise((resolve, reject) =>
       this.whenOpen(message, (copy) => {
-        const sent = this.transmit(copy)
-        resolve(this.joined?.channel.waitFor(sent))
+        try {
+          const sent = this.transmit(copy, true)
+          resolve(this.joined?.channel.waitFor(sent))
+        } catch (error) {
+          reject(error as Error)
+        }
       }),
     )
   }
@@ -81,12 +90,13 @@ export class Relay<Message extends object> {
     } else send(message)
   }
 
-  private transmit(given: Message): Promise<unknown> | false {
+  private transmit(given: Message, hasCaller: boolean): Promise<unknown> | false {
     if (this.joined === undefined) return false
     const { cluster, channel } = this.joined
     const { self = true, prepare, fallback } = this.options
     const message = prepare?.(given, cluster) ?? given
-    const sent = channel.send(message, { self, exact: fallback !== undefined })
+    const throws = hasCaller && this.options.throws === true
+    const sent = channel.send(message, { self, throws, exact: fallback !== undefined })
     return sent === false && fallback !== undefined
       ? channel.send(fallback(message), { self })
       : sent
