@@ -173,7 +173,7 @@ it('an AI SDK answer can be stopped without an error, and can carry large files 
     const tool = { toolCallId: 'c', toolName: 'mean', providerExecuted: true, dynamic: true }
     const result = { mean: NaN, seen: new Set(), rows: 'x'.repeat(1_200_000) }
     const rich = [
-      { type: 'file', mediaType: 'image/png', data: Buffer.alloc(900_000).toString('base64') },
+      { type: 'file', mediaType: 'image/png', data: { type: 'data', data: Buffer.alloc(900_000) } },
       { type: 'tool-call', input: '{}', ...tool },
       { type: 'tool-result', result, ...tool },
       ...[parts[0], words[7], parts.at(-1)],
