@@ -51,7 +51,7 @@ async function checkMajor(major) {
 }
 
 async function buildAndRun(folder, isStandalone, application, ...flags) {
-  remove(folder, ['app', '.next', 'proxy.js', 'middleware.js'])
+  remove(folder, ['app', 'pages', '.next', 'proxy.js', 'middleware.js'])
   // `edge` has only the routes in which it differs from `app`.
   cpSync(join(suite, 'app/app'), join(folder, 'app'), { recursive: true })
   cpSync(join(suite, application), folder, { recursive: true })

@@ -110,6 +110,13 @@ async function besideEdgeCode() {
   for (const each of [late, one]) await showsSoon(each, '/', '3')
   console.log('revalidateTag in an Edge route reaches both')
 
+  assert.equal(await late.price('/items/tea'), 'built')
+  await one.revalidate('path=/items/tea', 'api/revalidate')
+  for (const each of [one, late]) await showsSoon(each, '/items/tea', '3')
+  sell('unannounced')
+  for (const each of [one, late]) assert.equal(await each.price('/items/tea'), '3')
+  console.log('res.revalidate() of the Pages Router makes both render the page once')
+
   sell('4')
   await one.revalidate('tag=other&orders=6000')
   await showsSoon(late, '/', '4')

@@ -6,10 +6,21 @@ declare module 'next/dist/server/lib/incremental-cache/file-system-cache.js' {
     /** The tags that Next.js derives from the route. */
     readonly softTags?: readonly string[]
   }
+  export interface Context {
+    readonly serverDistDir?: string
+    readonly fs?: { readFileSync(path: string, encoding: 'utf8'): string }
+    readonly _requestHeaders?: Readonly<Record<string, unknown>>
+  }
+  export interface Entry {
+    /** With -1, Next.js renders the page again before it answers. */
+    readonly lastModified: number
+    readonly value: { readonly kind: string } | null
+  }
   /** Caches pages and fetched data in memory and on disk. The build writes the first entries. */
   export default class FileSystemCache {
-    constructor(context: { readonly serverDistDir?: string })
-    get(key: string, options: GetOptions): Promise<unknown>
+    constructor(context: Context)
+    get(key: string, options: GetOptions): Promise<Entry | null | undefined>
+    set(key: string, value: unknown, options: unknown): Promise<void>
     revalidateTag(tags: string | string[], durations?: { readonly expire?: number }): Promise<void>
   }
 }

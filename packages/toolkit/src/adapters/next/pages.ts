@@ -4,12 +4,9 @@ import { attempt } from '../support/attempt.ts'
 import { EVERYTHING } from './everything.ts'
 import { fromNext } from './from-next.ts'
 import { NoCache } from './no-cache.ts'
+import { ReplacedEntries } from './replaced-entries.ts'
 import type { Revalidations } from './revalidations.ts'
 import type { Durations } from './tag-log.ts'
-
-interface Context {
-  readonly serverDistDir?: string
-}
 
 // Next.js also bundles this module into middleware and Edge routes, which have no files and no
 // sockets. Its bundlers drop a branch only if the condition compares `process.env.NEXT_RUNTIME`
@@ -24,7 +21,8 @@ const FileSystemCache: typeof Host.default =
           (require('next/dist/server/lib/incremental-cache/file-system-cache.js') as typeof Host)
             .default,
       )
-let context: Context = {}
+const replaced = new ReplacedEntries()
+let context: Host.Context = {}
 let list: Map<string, unknown> | null | undefined
 let shared: Promise<Revalidations> | undefined
 
@@ -46,7 +44,8 @@ export async function refreshTags(): Promise<void> {
   await (await revalidations())?.synced()
 }
 
-async function apply(tags: string[], durations: Durations | undefined): Promise<void> {
+async function apply(given: string[], durations: Durations | undefined): Promise<void> {
+  const tags = replaced.receive(given)
   const cache = new FileSystemCache(context)
   for (const tag of tags) forgetTime(tag)
   // Early releases of Next.js 14 take a single tag as their one parameter.
@@ -83,21 +82,35 @@ function tagList(): Map<string, unknown> | undefined {
  * creates an instance for each request.
  */
 export class Pages extends FileSystemCache {
-  constructor(given: Context) {
+  private readonly request: Host.Context
+
+  constructor(given: Host.Context) {
     super(given)
+    this.request = given
     context = given
     // Start syncing tags now. If a process serves only `'use cache'` content, Next.js never calls
     // `get` on this class.
     void refreshTags()
   }
 
-  override async get(key: string, options: Host.GetOptions = {}): Promise<unknown> {
+  override async get(
+    key: string,
+    options: Host.GetOptions = {},
+  ): Promise<Host.Entry | null | undefined> {
     await refreshTags()
     // Add the `EVERYTHING` tag, so that revalidating it affects this entry too. Next.js does not
     // add it to data that `unstable_cache` stores for the Pages Router.
     const { softTags = [] } = options
-    if (softTags.includes(EVERYTHING)) return await super.get(key, options)
-    return await super.get(key, { ...options, softTags: [...softTags, EVERYTHING] })
+    const tagged = softTags.includes(EVERYTHING)
+      ? options
+      : { ...options, softTags: [...softTags, EVERYTHING] }
+    return replaced.check(key, await super.get(key, tagged))
+  }
+
+  override async set(key: string, value: unknown, options: unknown): Promise<void> {
+    const tag = replaced.stored(key, this.request)
+    await super.set(key, value, options)
+    if (tag !== undefined) await (await revalidations())?.publish(tag, undefined)
   }
 
   override async revalidateTag(tags: string | string[], durations?: Durations): Promise<void> {

@@ -5,6 +5,7 @@ import type { MapChange, ReplicatedMap } from '../../map/replicated-map.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { internalsOf } from '../support/internals.ts'
 import { EVERYTHING } from './everything.ts'
+import { isEntryTag } from './replaced-entries.ts'
 
 /**
  * Options of a revalidation: content with the tag becomes stale now, but may be served for `expire`
@@ -116,7 +117,11 @@ export class TagLog {
       if (this.see(key, record) === 'after a gap') isIncomplete = true
       all.push(record)
     }
-    if (isIncomplete) return await this.apply([EVERYTHING], undefined)
+    if (isIncomplete) {
+      // The tags of entries show that `EVERYTHING` has to cover the Pages Router too.
+      const entries = all.map(({ tag }) => tag).filter(isEntryTag)
+      return await this.apply([...entries, EVERYTHING], undefined)
+    }
     const timed = all.filter(({ durations }) => durations !== undefined)
     await Promise.all(timed.map((each) => this.apply([each.tag], this.remainingDurations(each))))
     // Apply these tags in one call, because Next.js 14 writes its whole list to disk at each call.
