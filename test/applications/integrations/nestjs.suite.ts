@@ -141,12 +141,11 @@ describe.each(majors)(
         expect(await situation('closing')).toEqual(['old with database', 'new with database'])
       })
 
-      it('run in both instances of a class if each instance has a name, and otherwise report a name clash', async () => {
-        expect(await situation('tenants', true)).toEqual({ reasons: [], errors: [] })
-        expect(await situation('tenants', false)).toEqual({
-          reasons: ['job-name-clash'],
-          errors: [expect.stringContaining('two instances have Sync.run in Part')],
-        })
+      it('run in both instances of a class if each instance has a name, and otherwise stop the start', async () => {
+        expect(await situation('tenants', true)).toBe('both ran')
+        expect(await situation('tenants', false)).toMatch(
+          /^ERR_CONFIG: .*two instances have Sync\.run in Part/,
+        )
       })
 
       it('run when they are triggered manually', async () => {

@@ -78,7 +78,7 @@ describe('the name of a NestJS job', () => {
     warnings.length = 0
     const warn = (text) => warnings.push(text)
     const inModules = new Map(instances.map((each, index) => [each, `Module${index}`]))
-    const byInstance = nameJobs(inModules, { warn, clash: warn })
+    const byInstance = nameJobs(inModules, warn)
     return [...byInstance.values()].flatMap((names) => [...names.values()])
   }
 
@@ -101,14 +101,16 @@ describe('the name of a NestJS job', () => {
     expect(namesOf(new Reports())).toEqual(['Reports.send'])
   })
 
-  it('is reported as a conflict if two jobs share it, but neither job is renamed', async () => {
+  it('is rejected if two jobs share it', async () => {
     const [One, Other] = [await declare('Reports'), await declare('Reports')]
-    expect(namesOf(new One(), new Other())).toEqual(['Reports.send', 'Reports.send'])
-    expect(warnings.join()).toContain('(Reports.send in Module0 and Reports.send in Module1)')
+    expect(() => namesOf(new One(), new Other())).toThrow(
+      '(Reports.send in Module0 and Reports.send in Module1)',
+    )
     const Named = await declare('Cleaner', { name: 'clean' })
     class Orders extends Named {}
-    expect(namesOf(new Named(), new Orders())).toEqual(['clean', 'clean'])
-    expect(warnings.join()).toContain('(Cleaner.send in Module0 and Orders.send in Module1)')
+    expect(() => namesOf(new Named(), new Orders())).toThrow(
+      '(Cleaner.send in Module0 and Orders.send in Module1)',
+    )
   })
 
   it('is rejected if the name function does not return a string', async () => {

@@ -47,14 +47,13 @@ function jobsOf(instance: object): Job[] {
 
 /**
  * Names the jobs of each instance. Processes use a job's name to claim its runs. If two jobs share
- * a name and are due at the same time, only one of them runs. So duplicate names are reported to
- * `report.clash`.
+ * a name and are due at the same time, only one of them would run. So duplicate names are refused.
  * @param instances maps each instance to the name of its module
  * @throws HearsayError ERR_CONFIG
  */
 export function nameJobs(
   instances: ReadonlyMap<object, string>,
-  report: Readonly<Record<'warn' | 'clash', (text: string) => void>>,
+  warn: (text: string) => void,
 ): Map<object, Map<Job, string>> {
   const byInstance = new Map<object, Map<Job, string>>()
   const placeByName = new Map<string, string>()
@@ -68,10 +67,10 @@ export function nameJobs(
       checkJobName(name)
       const place = `${method} in ${moduleName}`
       const other = placeByName.get(name)
-      if (other === undefined) placeByName.set(name, place)
-      else report.clash(clashText(name, other, place))
+      if (other !== undefined) throw new HearsayError('ERR_CONFIG', clashText(name, other, place))
+      placeByName.set(name, place)
       if (job.name === undefined && GENERATED_NAME.test(instance.constructor.name)) {
-        report.warn(generatedText(method))
+        warn(generatedText(method))
       }
       names.set(job, name)
     }
@@ -96,7 +95,7 @@ function unscheduledText(method: string): string {
 function clashText(name: string, one: string, other: string): string {
   const both = one === other ? `two instances have ${one}` : `${one} and ${other}`
   return (
-    `Two jobs are named ${name} (${both}), so only one of them runs when both are due. Provide the class ` +
+    `Two jobs are named ${name} (${both}), so only one would run when both are due. Provide the class ` +
     'once, or give each its own name: @OncePerCluster({ name: (instance) => instance.tenant }).'
   )
 }

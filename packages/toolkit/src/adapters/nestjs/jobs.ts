@@ -1,12 +1,9 @@
 import { linkLimits } from '@hearsay/memberlist/links'
-import { Logger } from '@nestjs/common'
 import type { ModulesContainer } from '@nestjs/core'
 import type { Cluster } from '../../cluster.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { every, within } from '../../common/timing.ts'
-import type { Feature } from '../../node/feature.ts'
-import type { HealthReason } from '../../node/health.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { internalsOf } from '../support/internals.ts'
 import { fitName } from '../support/names.ts'
@@ -25,18 +22,6 @@ export const jobsByInstance = new WeakMap<object, Jobs>()
 const CLOCK_SKEW_MS = 60_000
 const SHUTDOWN_WAIT_MS = 10_000
 const WATCH_INTERVAL_MS = 5_000
-
-/** Makes `health()` report a problem while an application has two jobs with the same name. */
-class NameClashes implements Feature {
-  readonly byApplication = new Map<Jobs, string>()
-
-  reasons(): HealthReason[] {
-    return Array.from(this.byApplication.values(), (message) => ({
-      code: 'job-name-clash',
-      message,
-    }))
-  }
-}
 
 /** Runs the jobs of one application once per cluster. */
 export class Jobs implements ClusterJobs {
@@ -67,14 +52,7 @@ export class Jobs implements ClusterJobs {
       jobsByInstance.set(instance, this)
       this.cronJobs.add(instance)
     }
-    this.names = nameJobs(instances, {
-      warn: (text) => internals.warn(text),
-      clash: (text) => {
-        // Use Nest's logger, because hearsay's own has no error level.
-        new Logger('Hearsay').error(text)
-        internals.node.use(NameClashes).byApplication.set(this, text)
-      },
-    })
+    this.names = nameJobs(instances, (text) => internals.warn(text))
     if (this.names.size === 0) this.guarded = undefined
     else this.stopWatching = every(internals.node.clock, WATCH_INTERVAL_MS, () => this.watch())
   }
@@ -87,7 +65,6 @@ export class Jobs implements ClusterJobs {
     this.isClosing = true
     this.stopWatching?.()
     const internals = internalsOf(this.cluster)
-    internals.node.use(NameClashes).byApplication.delete(this)
     if (this.running.size === 0) return
     await within(internals.node.clock, SHUTDOWN_WAIT_MS, Promise.allSettled(this.running.keys()))
     for (const { name, tracked } of this.running.values()) {
