@@ -1,7 +1,7 @@
 // Alertmanager's instances find each other and share silences by memberlist.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import {
   eventually,
   freePort,
@@ -148,7 +148,7 @@ clusterTest(
     const issue = authority(temporaryFolder())
     const [theirs, ours] = [issue(), issue()]
     const pair = { cert_file: theirs.certFile, key_file: theirs.keyFile }
-    const file = join(theirs.folder, 'tls.yml')
+    const file = join(dirname(theirs.certFile), 'tls.yml')
     writeFileSync(
       file,
       JSON.stringify({
@@ -171,7 +171,7 @@ clusterTest(
       '--peer',
       alertmanager.address,
       '--tls',
-      ours.folder,
+      dirname(ours.certFile),
       '--mute',
       'job=backup',
     )

@@ -25,7 +25,7 @@ export function authority(parent) {
       folder,
       `x509 -req -in request -CA ca.crt -CAkey ../ca.key -CAcreateserial -days ${days} -extfile names -out tls.crt`,
     )
-    return { folder, certFile, keyFile, caFile }
+    return { certFile, keyFile, caFile }
   }
 }
 

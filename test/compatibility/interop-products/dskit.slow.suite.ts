@@ -1,5 +1,6 @@
 // The transport over TCP alone, against a Go program on the dskit module (interop/dskit).
 import assert from 'node:assert/strict'
+import { dirname } from 'node:path'
 import { Memberlist } from '@hearsay/memberlist'
 import { dskitSettings, openTcpTransport } from '@hearsay/memberlist/transport'
 import { defer, eventually, Process, temporaryFolder } from '../../support/index.ts'
@@ -123,7 +124,7 @@ for (const [compression, isTls] of [
         dskit.address,
         '--label',
         'rings',
-        ...(tls ? ['--tls', tls.folder] : []),
+        ...(tls ? ['--tls', dirname(tls.certFile)] : []),
       )
       assert.match(output, /^"collectors\/ring"/)
       assert.equal(output.match(/ingester-(\d).*127.0.0.1:900\1.*zone-a.*ACTIVE.*128/g).length, 3)
