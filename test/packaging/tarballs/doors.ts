@@ -1,12 +1,6 @@
 // What is typed of every package, as an application uses it.
 import { type Change, type KeyValueStore, KvError, openNativeStore } from '@hearsay/kv'
-import {
-  type Base64Keyring,
-  type Keyring,
-  type Member,
-  Memberlist,
-  MemberlistError,
-} from '@hearsay/memberlist'
+import { type Member, Memberlist, MemberlistError } from '@hearsay/memberlist'
 import { simulate } from '@hearsay/simulator'
 import { joinCluster } from 'hearsay'
 import { coordinator } from 'hearsay/node-cron'
@@ -43,11 +37,8 @@ export const rest: readonly unknown[] = [
   ExpressStore,
 ]
 
-export function fakeKeyring(keys: Uint8Array[]): Pick<Keyring, 'add'> {
-  return { add: (key) => void keys.push(key) }
+export function addKey(list: Memberlist, base64: string): void {
+  list.keyring?.add(base64)
 }
 
-export function addKey(list: Memberlist, base64: string): void {
-  const keyring: Base64Keyring | undefined = list.keyring
-  keyring?.add(base64)
-}
+export const roleOf = (member: Member): string => member.meta.toString('utf8')
