@@ -141,7 +141,7 @@ class HearsayBus implements Bus {
 function effectOf(message: Message): Message {
   const { type, keys = [] } = message as { readonly type?: string; readonly keys?: string[] }
   if (type !== 'set' || !keys.some((key) => String(key).startsWith(TAG_PREFIX))) return message
-  return { ...(message as object), type: 'clear', keys: [] } as Message
+  return { ...(message as object), type: 'clear', keys: [] }
 }
 
 function namespaceOf(key: string, use: FirstUse | undefined): string {

@@ -106,7 +106,7 @@ export class Channel<Message extends object> {
         // promises, as GraphQL's iterators do. Tell the scheduler, which limits how many such
         // callbacks it runs in one batch.
         node.slices.countAsync()
-        if (isObject(message)) listener(message as Message)
+        if (isObject(message)) listener(message)
         else node.countMalformed()
       }),
     ]

@@ -58,7 +58,7 @@ export class Relay<Message extends object> {
           const sent = this.transmit(copy, true)
           resolve(this.joined?.channel.waitFor(sent))
         } catch (error) {
-          reject(error as Error)
+          reject(error instanceof Error ? error : new Error(String(error)))
         }
       }),
     )
