@@ -1,5 +1,7 @@
+import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import { startAgent } from '../../../test/support/agent.ts'
+import { Process } from '../../../test/support/process.ts'
 import { Agent, Cluster } from './agent.ts'
 import { Pages, picture, row, violations, visit } from './pages.ts'
 
@@ -9,6 +11,7 @@ const english = {
   incomplete: 'so keys may be missing or out of date here',
   noneYet: 'No matching key has arrived here yet.',
   unknown: 'cannot tell which keys exist',
+  full: 'The store of program takes no writes.',
 }
 const chinese: typeof english = {
   readOnly: '此 Agent 没有数据目录，因此不接受写入。',
@@ -16,6 +19,7 @@ const chinese: typeof english = {
   incomplete: '这里的键可能不全',
   noneYet: '还没有复制到符合条件的键。',
   unknown: '无法判断哪些键存在',
+  full: 'program 的键值存储拒绝写入。',
 }
 
 const pages = new Pages()
@@ -36,7 +40,7 @@ async function withKey(): Promise<Agent> {
 describe.each([
   ['en', english],
   ['zh', chinese],
-])('the Keys view (%s)', (locale, words) => {
+])('the dashboard (%s)', (locale, words) => {
   it('says that an agent without a data directory refuses writes, and offers none', async () => {
     const env = { HEARSAY_IN_MEMORY: undefined }
     const reader = await startAgent(['--join', (await withKey()).gossip], { env })
@@ -47,6 +51,17 @@ describe.each([
     expect(await page.getByRole('button', { name: words.writing, disabled: true }).count()).toBe(2)
     expect(await violations(page)).toEqual([])
     await picture(page, `read-only-${locale}`)
+  })
+
+  it('names a program whose embedded store is full', async () => {
+    const holder = await withKey()
+    await holder.call('kv/large', { method: 'PUT', body: 'x'.repeat(70_000) })
+    const file = join(import.meta.dirname, 'small-store.mjs')
+    const program = new Process([process.execPath, file, holder.gossip])
+    onTestFinished(() => program.kill())
+    const page = await pages.open(`${holder.url}/#/now`, { locale })
+    await expect.poll(() => page.locator('.verdict h1').innerText()).toBe(words.full)
+    await picture(page, `embedded-${locale}`)
   })
 
   it('reports no key as absent while the copy is incomplete, and recovers', async () => {
