@@ -32,10 +32,11 @@ const published = [
   'store',
   'store-runs',
   'store-backup',
+  'kv-apply',
   'store-pauses',
   'old-snapshot',
 ]
-const all = [...published, 'overview', 'codec', 'kv-apply', 'kv-crash']
+const all = [...published, 'overview', 'codec', 'kv-crash']
 const isPublishing = process.argv.includes('--publish')
 const given = process.argv.slice(2).filter((each) => each !== '--publish')
 const firstFlag = given.findIndex((each) => each.startsWith('-'))
