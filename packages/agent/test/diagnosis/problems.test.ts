@@ -262,6 +262,18 @@ describe('a member that is listed in members.json but has not been seen since th
     expect(await found()).toEqual(['! absent-member cat'])
   })
 
+  test.each([
+    [[], 'cat'],
+    [['10.0.0.3'], undefined],
+  ])(
+    'loses its address by a dismissal, unless --join has it: %j',
+    async (joinAddresses, dismissed) => {
+      const { agent, list } = apiOf({ joinAddresses })
+      vi.spyOn(list.internal, 'forget').mockImplementation((_, may) => ['10.0.0.3'].filter(may))
+      expect((await agent.dismiss('cat'))?.name).toBe(dismissed)
+    },
+  )
+
   test('can be dismissed through an agent that never knew it', async () => {
     const { agent, bobAnswers } = start({ members: [bob] })
     bobAnswers(true)

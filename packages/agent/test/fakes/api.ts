@@ -16,6 +16,7 @@ import { FakeSink } from './fake-process-io.ts'
 import { FakeStore } from './fake-store.ts'
 
 export interface ApiOptions {
+  readonly joinAddresses?: readonly string[]
   readonly list?: FakeMemberlist
   readonly store?: FakeStore
   readonly data?: DataDirectory
@@ -70,6 +71,7 @@ function openApi(options: ApiOptions = {}) {
     inspector,
     peers: cluster.peers,
     forgetFailedMs: Number.POSITIVE_INFINITY,
+    joinAddresses: options.joinAddresses,
     narratesEvents: true,
     onLeaveAsked,
   })

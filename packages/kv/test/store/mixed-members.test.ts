@@ -1,6 +1,7 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { openNativeStore } from '../../src/index.ts'
+import { hasCopiedPeers } from '../../src/internal.ts'
 import { MemoryStorage } from '../storage/memory-storage.ts'
 import { virtualHosts } from './hosts.ts'
 
@@ -54,7 +55,8 @@ describe('A member without links', () => {
   })
 
   it('does not count as ahead while it is empty', async () => {
-    expect((await unlinked()).holder.store.stats().peersAhead).toBe(0)
+    const { store } = (await unlinked()).holder
+    expect([store.stats().peersAhead, hasCopiedPeers(store)]).toEqual([0, true])
   })
 
   it('is not ready itself', async () => {
