@@ -111,11 +111,13 @@ function counted() {
 async function settled() {
   const began = performance.now()
   for (;;) {
-    const held = await Promise.all(agents.map(versions))
+    const refusals = []
+    const held = await Promise.all(agents.map((agent) => versions(agent, refusals)))
     const broken = held.flatMap((each, index) =>
       brokenPromises(writers, each).map((one) => ({ member: agents[index].name, ...one })),
     )
     broken.push(...differences(held))
+    broken.unshift(...refusals)
     const seconds = (performance.now() - began) / 1e3
     const isOver = broken.length === 0 || seconds > flags.patience
     if (isOver) return { seconds, broken, keys: held[0].size }
@@ -132,13 +134,14 @@ function differences(held) {
     .filter(({ found }) => found.some((version) => version !== found[0]))
 }
 
-/** The version of every key that a member has. */
-async function versions(agent) {
+/** The version of every key that a member has. One that is still copying adds to `refusals`. */
+async function versions(agent, refusals) {
   const held = new Map()
   let after = ''
   for (;;) {
     const page = await agent.json(`/v1/kv?limit=1000${after}`)
-    for (const { key, version } of page.entries) held.set(key, version)
+    if (page.entries === undefined) refusals.push({ member: agent.name, refusal: page.detail })
+    for (const { key, version } of page.entries ?? []) held.set(key, version)
     if (page.next === undefined || page.next === null) return held
     after = `&after=${encodeURIComponent(page.next)}`
   }

@@ -36,7 +36,7 @@ it('a healthy program reports its view and its gossip key, and gets no verdict',
   await (await startProgram(agent)).ready({ searchMs: 0 })
   await expect.poll(async () => (await get(agent, '/v1/view')).sees).toHaveProperty('program')
   expect(await verdictsOf(agent)).toEqual([])
-  expect((await get(agent, '/v1/keys')).members).toMatchObject([{ name: 'program' }])
+  expect((await get(agent, '/v1/keys?members')).members).toMatchObject([{ name: 'program' }])
 })
 
 it('doctor names a program whose store is full', async () => {

@@ -50,6 +50,8 @@ export const fileSystem = {
 export const fileSystemPromises = {
   link,
   symlink: link,
+  // This disk has no permissions.
+  chmod: (): Promise<void> => Promise.resolve(),
   copyFile: (from: string, to: string): Promise<void> =>
     call(`copy ${to}`, (disk) => void disk.create(to, { ...disk.file(from) })),
   mkdtemp: (prefix: string): Promise<string> =>
