@@ -61,13 +61,13 @@ export async function attach(
   const isProgram = !('isAgent' in links)
   try {
     const isMapInMemory = isProgram && !driver.saver.hasDisk
-    list.internal.announce({ map: true, isMapInMemory, isMapEmpty: false })
+    list.announce({ map: true, isMapInMemory, isMapEmpty: false })
   } catch (error) {
     await closeOwn()
     throw error
   }
   driver.onEmpty = (isMapEmpty) => {
-    if (!list.internal.hasStopped) list.internal.announce({ isMapEmpty })
+    if (!list.internal.hasStopped) list.announce({ isMapEmpty })
   }
   if (isProgram) answerOperators(driver, list, links)
   links.answer(MAP_HANDLER, ({ data }, from) => {

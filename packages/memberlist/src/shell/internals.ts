@@ -1,8 +1,6 @@
 import { isGone } from '../core/index.ts'
-import type { Optional } from '../optional.ts'
 import type { Endpoint, Transport } from '../transport/transport.ts'
 import { UdpTcpTransport } from '../transport/udp-tcp.ts'
-import type { Speaks } from '../wire/speaks.ts'
 import { bytesFromText } from '../wire/text.ts'
 import type { JoinOutcome, JoinResult } from './join/join.ts'
 import type { FormerMember } from './join/join-rule.ts'
@@ -13,7 +11,6 @@ import type { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { Messages } from './messaging/messages.ts'
 import type { UnfinishedWork } from './messaging/unfinished.ts'
-import { announce } from './metadata.ts'
 import type { MemberlistNode } from './node.ts'
 import type { SharedLinks } from './requests/shared-links.ts'
 
@@ -97,8 +94,6 @@ export interface MemberlistInternals {
    * @returns the addresses that we no longer try
    */
   forget(name: string, mayDrop: (address: string) => boolean): string[]
-  /** Like `list.announce`, but also takes the fields of `Speaks` that are not public. */
-  announce(speaks: Optional<Speaks>): void
   /** Looks for proof that a join has failed because of the key or the label. Never rejects. */
   findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined>
   /**
@@ -182,10 +177,6 @@ export function createInternals(
       const dropped = joiner.seeds.forget(name, mayDrop)
       node.engine.forget(name, dropped)
       return dropped
-    },
-    announce(speaks) {
-      leaving.checkPresent()
-      announce(node, speaks)
     },
     findMismatch: (outcome) => findMismatch(node, outcome),
     roam: () => node.roaming.start(),

@@ -28,7 +28,7 @@ import { Joiner } from './join/joiner.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { bytesOf, checkedAddress, nameOf, type Target, unknownMember } from './messaging/target.ts'
-import { updateOwnMeta } from './metadata.ts'
+import { announce, updateOwnMeta } from './metadata.ts'
 import { MemberlistNode } from './node.ts'
 import { defaultMemberEnvironment, type MemberEnvironment } from './setup/environment.ts'
 import type { CreateOptions } from './setup/options.ts'
@@ -450,7 +450,8 @@ export class Memberlist implements AsyncDisposable {
    * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   announce(speaks: Optional<Speaks>): void {
-    this.internal.announce(speaks)
+    this.leaving.checkPresent()
+    announce(this.node, speaks)
   }
 
   /**

@@ -119,7 +119,7 @@ export class MemberHost {
         return
       case 'empty-map':
         if (this.list?.internal.hasStopped === false)
-          this.list.internal.announce({ isMapEmpty: message.isEmpty })
+          this.list.announce({ isMapEmpty: message.isEmpty })
         return
       case 'join': {
         const { id, addresses } = message
@@ -254,7 +254,7 @@ export class MemberHost {
     // `map: true` tells the peers that this process keeps a replica of the maps. A `Memberlist`
     // that the caller supplied sets this flag itself, if it has a replica.
     const ofMaps = this.given === undefined && { map: true, isMapInMemory: true }
-    this.list?.internal.announce({ links, ...ofMaps })
+    this.list?.announce({ links, ...ofMaps })
   }
 }
 
