@@ -233,6 +233,7 @@ export class Agent implements AgentServices, Disposable {
     if (dropped.length === 0) return false
     this.unreachedAddresses = this.unreachedAddresses.filter((each) => !dropped.includes(each))
     this.readiness.isSeeking &&= this.unreachedAddresses.length > 0
+    this.readiness.firstCopy.update()
     return true
   }
 
