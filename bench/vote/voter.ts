@@ -34,6 +34,7 @@ async function join({ library, minimum, host, seed }: Join): Promise<string> {
   if (path !== undefined) createServer((socket) => socket.destroy()).listen(path)
   cluster = await joinCluster({
     app: 'bench',
+    name: host,
     key: Buffer.alloc(32, 7).toString('base64'),
     bind: { host, port: 0 },
     linkPort,
