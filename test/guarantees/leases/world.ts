@@ -332,11 +332,11 @@ export class World {
     const wasLost = (winner: Process): boolean =>
       winner.crashedAt <= this.time ||
       winner.stalledUntil - winner.stalledSince >= 10_000 ||
-      this.winnersWithoutBlocked.has(winner) ||
       this.isSplit
     const isWarned = this.warnings > 0 || this.wereAllLost
     for (const winner of this.winners) {
-      const isForgotten = isWarned && wasLost(winner) && !this.hasWoken(winner, process)
+      const isMissed = wasLost(winner) && !this.hasWoken(winner, process)
+      const isForgotten = isWarned && (isMissed || this.winnersWithoutBlocked.has(winner))
       if (isForgotten || (this.isSplit && this.minimum === 1)) continue
       this.violations.push(`${winner.self} and ${process.self} both won the claim`)
     }
