@@ -177,6 +177,8 @@ it.each(checkedCalls)('%s refuses wrong arguments, and not correct ones', async 
     if (shape.fields === undefined) continue
     const misspell = (given) => given.with(index, { ...given[index], misspelt: 1 })
     expect(await outcomeOf(call, misspell)).toContain('misspelt')
+    const withNull = await outcomeOf(call, (given) => given.with(index, null))
+    expect(withNull).not.toMatch(/properties of null|as it is null/)
   }
 })
 

@@ -36,7 +36,8 @@ export function shrink(
   const first = simulate(scenario, seed)
   const [violation] = first.violations
   if (violation === undefined) return undefined
-  return new Shrinker(calls.copy('shrink', scenario), seed, violation.checker, first, options).run()
+  const copy = calls.copy('shrink', scenario)
+  return new Shrinker(copy, seed, violation.checker, first, options ?? {}).run()
 }
 
 class Shrinker {

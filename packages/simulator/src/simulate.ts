@@ -45,7 +45,7 @@ export function simulate(
   options: SimulateOptions = {},
 ): RunResult {
   calls.check('simulate', arguments)
-  return new Run(calls.copy('simulate', scenario), seed, options).run()
+  return new Run(calls.copy('simulate', scenario), seed, options ?? {}).run()
 }
 
 /** How long the members have to agree after the faults end (the liveness phase), in virtual ms. */

@@ -27,7 +27,7 @@ export function traceAround(
   options: TraceOptions = {},
 ): string[] {
   calls.check('traceAround', arguments)
-  const { beforeMs = 5_000, maxLines = 400, timers = false } = options
+  const { beforeMs = 5_000, maxLines = 400, timers = false } = options ?? {}
   const concerned = membersIn(violation)
   const faults: string[] = []
   const beliefs: string[] = []

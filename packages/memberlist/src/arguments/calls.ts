@@ -1,6 +1,6 @@
 import { plainCopy } from './copy.ts'
 import { firstMistake, type Mistake, type Signature } from './mistakes.ts'
-import { bitOf, bitsOf, structureOf, testOf } from './shape.ts'
+import { bitOf, bitsOf, type Shape, structureOf, testOf } from './shape.ts'
 
 type Method = (this: unknown, ...given: unknown[]) => unknown
 
@@ -55,8 +55,7 @@ export class Calls {
    * spread alone would lose the getters and methods of a class instance.
    */
   copy<Options>(name: string, given: Options | undefined): Options {
-    const shapes = Object.values(this.signatures[name])
-    const shape = shapes.find((each) => typeof each === 'object' && each.fields !== undefined)
+    const shape = Object.values(this.signatures[name]).find(isOptions)
     return plainCopy(structureOf(shape ?? 'object'), given) as Options
   }
 
@@ -72,6 +71,8 @@ export class Calls {
   }
 }
 
+const isOptions = (shape: Shape): boolean => structureOf(shape).fields !== undefined
+
 /**
  * Wraps a method so that its arguments are checked. A call with correct, plain arguments allocates
  * nothing. Four arguments are enough, because no public method has more parameters.
@@ -83,7 +84,13 @@ function guarded(
 ): Method {
   const shapes = Object.values(signature)
   const all = [0, 1, 2, 3].map((at) => shapes[at] ?? 'undefined')
-  const [first, second, third, fourth] = all.map(testOf)
+  // Null in place of options counts as absent, but a parameter's default replaces only `undefined`.
+  const withoutNull = (given: unknown, at: number): unknown =>
+    given === null && isOptions(shapes[at] ?? 'any') ? undefined : given
+  const [first, second, third, fourth] = all.map((shape) => {
+    const test = testOf(shape)
+    return isOptions(shape) ? (given: unknown) => given !== null && test(given) : test
+  })
   // Calling a validation function would cost as much as a fast method itself. So common arguments,
   // such as strings and `undefined`, are accepted by a bit mask instead.
   const [bits1, bits2, bits3, bits4] = all.map(bitsOf)
@@ -94,6 +101,6 @@ function guarded(
       (bitOf(c) & bits3 || third(c)) &&
       (bitOf(d) & bits4 || fourth(d)) &&
       e === undefined
-    return fits ? method.call(this, a, b, c, d) : inspect(this, [a, b, c, d, e])
+    return fits ? method.call(this, a, b, c, d) : inspect(this, [a, b, c, d, e].map(withoutNull))
   }
 }

@@ -107,7 +107,7 @@ export class Memberlist implements AsyncDisposable {
     const given = arguments
     return detached(async () => {
       await closingOnFailure(options, () => calls.check('Memberlist.create', given))
-      return await Memberlist.createIn(defaultMemberEnvironment, options)
+      return await Memberlist.createIn(defaultMemberEnvironment, options ?? {})
     })
   }
 

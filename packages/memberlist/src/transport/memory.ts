@@ -65,8 +65,8 @@ export class MemoryNetwork {
 
   constructor(options: MemoryNetworkOptions = {}) {
     calls.check('new MemoryNetwork', arguments)
-    this.packetFate = options.packetFate ?? (() => 0)
-    this.schedule = options.schedule ?? ((task, delayMs) => this.defaultSchedule(task, delayMs))
+    this.packetFate = options?.packetFate ?? (() => 0)
+    this.schedule = options?.schedule ?? ((task, delayMs) => this.defaultSchedule(task, delayMs))
   }
 
   /**
@@ -76,7 +76,7 @@ export class MemoryNetwork {
   transport(endpoint: Endpoint, options: MemoryTransportOptions = {}): Promise<MemoryTransport> {
     return new Promise((resolve) => {
       calls.check('MemoryNetwork.transport', arguments)
-      resolve(this.bind(endpoint, options))
+      resolve(this.bind(endpoint, options ?? {}))
     })
   }
 

@@ -182,5 +182,5 @@ export function hearsayBusDriver(options: AdapterOptions = {}): CreateBusDriverR
   // Turn off bentocache's own retry timer, which would keep the process running after it has left
   // the cluster.
   const retryQueue = { enabled: true, retryInterval: false } as const
-  return { options: { retryQueue }, factory: () => new HearsayBus(options) }
+  return { options: { retryQueue }, factory: () => new HearsayBus(options ?? {}) }
 }

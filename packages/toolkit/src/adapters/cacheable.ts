@@ -21,7 +21,7 @@ export function inStep<Cache extends { readonly sync: unknown }>(
 ): Cache {
   calls.check('inStep', arguments)
   const host = cache as unknown as Cacheable
-  const sync = new CacheSync(host, options)
+  const sync = new CacheSync(host, options ?? {})
   Object.assign(cache, { sync })
   reportAllChanges(host, sync)
   return cache

@@ -50,6 +50,7 @@ const RUN_BYTES = 6_144
  */
 export function createCoordinator(options: CronOptions = {}): RunCoordinator {
   calls.check('createCoordinator', arguments)
+  options ??= {}
   /** The cleanup function of each run in progress, by the run's key. */
   const ends = new Map<string, (isComplete: boolean) => void>()
   const endRun = (key: string, isComplete: boolean): void => {

@@ -45,6 +45,7 @@ export function instrument(cluster: Cluster, options: InstrumentOptions = {}): S
   }
   const { node } = internalsOf(cluster)
   node.checkOpen('it cannot be instrumented')
+  options ??= {}
   const templateOf = readTemplates(options.topicTemplates)
   calls.check('instrument', arguments)
   instrumented.get(cluster)?.()

@@ -40,7 +40,7 @@ export class ExpressStore {
     // Quote the name if it could collide with a counter name of the other rate-limit adapters. Also
     // quote it if it contains a line break, which is the separator between a name and a key.
     this.name = /^(flexible$|fastify($|[ :])|["#])|\n/.test(name) ? JSON.stringify(name) : name
-    this.options = options
+    this.options = options ?? {}
   }
 
   /** Called by express-rate-limit with its options. Version 6 calls the limit `max`. */

@@ -32,6 +32,7 @@ export interface KubernetesOptions extends AccessOptions {
  */
 export function kubernetes(options: KubernetesOptions = {}): Coordinator {
   calls.check('kubernetes', arguments)
+  options ??= {}
   const { service, namespace, leaseMs } = options
   checkLeaseMs(leaseMs)
   checkObjectName('Service', service)

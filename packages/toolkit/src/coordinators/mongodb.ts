@@ -18,7 +18,7 @@ export function mongodb(
 ): Coordinator {
   // This is the only import of mongodb that bundlers can see, so they include the driver only if
   // the application uses this entry point.
-  const coordinator = mongodbCoordinator(connection, options, () => import('mongodb'))
+  const coordinator = mongodbCoordinator(connection, options ?? {}, () => import('mongodb'))
   calls.check('mongodb', arguments)
   return coordinator
 }

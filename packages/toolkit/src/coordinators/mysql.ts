@@ -22,7 +22,7 @@ export function mysql(
   // application uses this entry point.
   const coordinator = mysqlCoordinator(
     connection,
-    options,
+    options ?? {},
     async () => (await import('mysql2')).default,
   )
   calls.check('mysql', arguments)

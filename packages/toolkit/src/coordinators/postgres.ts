@@ -21,7 +21,7 @@ export function postgres(
   // application uses this entry point.
   const coordinator = postgresCoordinator(
     connection,
-    options,
+    options ?? {},
     async () => (await import('pg')).default,
   )
   calls.check('postgres', arguments)

@@ -73,12 +73,12 @@ export class MemberLinks implements AsyncDisposable {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED,
    * ERR_CONFIG
    */
-  static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
+  static async open(list: Memberlist, options: MemberLinksOptions = {}): Promise<MemberLinks> {
     const mistake = notAMember('MemberLinks.open', list)
     if (mistake !== undefined) throw new MemberlistError('ERR_CONFIG', mistake)
     calls.check('MemberLinks.open', arguments)
     const links = new MemberLinks(list)
-    links.boundPort = await links.shared.acquire(links.handlers, port)
+    links.boundPort = await links.shared.acquire(links.handlers, options?.port)
     return links
   }
 

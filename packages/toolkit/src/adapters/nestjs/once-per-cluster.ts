@@ -26,7 +26,7 @@ type Methods = Record<string | symbol, Method>
  * ```
  */
 export function OncePerCluster(options: OncePerClusterOptions = {}): MethodDecorator {
-  const { name } = options
+  const { name } = options ?? {}
   if (name !== undefined && typeof name !== 'function') checkJobName(name)
   calls.check('OncePerCluster', arguments)
   // Wait for a microtask. By then all other decorators of the method have run, whatever their

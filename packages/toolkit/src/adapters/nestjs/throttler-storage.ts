@@ -24,7 +24,7 @@ export class HearsayThrottlerStorage {
   constructor(options: RateLimitOptions = {}) {
     checkHost('@nestjs/throttler')
     calls.check('new HearsayThrottlerStorage', arguments)
-    this.options = options
+    this.options = options ?? {}
   }
 
   /**

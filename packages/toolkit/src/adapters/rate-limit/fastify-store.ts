@@ -63,15 +63,10 @@ export class FastifyStore {
   private readonly serving: Serving
 
   /** Returns a store class with these options, since the plugin calls the constructor itself. */
-  static with({
-    name,
-    cluster,
-    exact,
-  }: FastifyStoreOptions): new (
-    settings?: object,
-  ) => FastifyStore {
+  static with(given: FastifyStoreOptions): new (settings?: object) => FastifyStore {
     checkHost('@fastify/rate-limit')
     calls.check('FastifyStore.with', arguments)
+    const { name, cluster, exact } = given
     const options = {
       cluster,
       exact,

@@ -85,6 +85,7 @@ export async function fence(
   lease: Grant,
   options: FenceOptions = {},
 ): Promise<void> {
+  options ??= {}
   checkTiming('fence()', options)
   calls.check('fence', arguments)
   const { schema, id, name, leaseMs, watcher } = resources.rowOf(lease)

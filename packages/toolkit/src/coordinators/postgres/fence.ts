@@ -86,6 +86,7 @@ export async function fence(
   lease: Grant,
   options: FenceOptions = {},
 ): Promise<void> {
+  options ??= {}
   checkTiming('fence()', options)
   calls.check('fence', arguments)
   const session = sessionOf(client)
