@@ -52,20 +52,32 @@ describe("the program in the store's README", () => {
     expect(await newcomer.printed('timeout = ')).toBe('timeout = 5s')
   })
 
-  it('warns and is not ready while only the gossip port is open', async () => {
+  it('warns and is not ready while only the gossip port is open, and the other host has a key', async () => {
+    const { hosts, start } = await deploy(readme, 2)
+    for (const host of hosts) host.drop('tcp dport 8946')
+    const holder = start(hosts[1], [])
+    await holder.printed('ready: alone')
+    holder.writeLine('color blue')
+    await holder.printed('color = blue')
+    const one = start(hosts[0])
+    const warning = await one.printed('Keys are not replicated')
+    expect(warning).toContain(`TCP port 8946 at ${hosts[1].address} cannot be reached`)
+    expect(one.output).not.toContain('ready: ')
+  })
+
+  it('warns but is ready while only the gossip port is open, and no host has a key', async () => {
     const { hosts, start } = await deploy(readme, 2)
     for (const host of hosts) host.drop('tcp dport 8946')
     const [one] = hosts.map((host) => start(host))
-    const warning = await one.printed('Keys are not replicated')
-    expect(warning).toContain(`TCP port 8946 at ${hosts[1].address} cannot be reached`)
-    expect(one.lines).not.toContain('ready: copied')
+    await one.printed('Keys are not replicated')
+    expect(await one.printed('ready: ')).toBe('ready: copied')
   })
 
   it('refuses to start without a key', async () => {
     const { hosts, start } = await deploy(readme, 1)
     const program = start(hosts[0], hosts, {})
     expect(await program.ended).toBe(1)
-    expect(program.output).toContain('secretKey must be')
+    expect(program.output).toContain('has no secretKey')
   })
 })
 
