@@ -73,7 +73,8 @@ interface Platform {
 }
 
 const SET_KEY = 'Set HEARSAY_KEY to the same key on all replicas'
-const ALONE = 'If there is only one replica, set `join: []`, or HEARSAY_JOIN=[].'
+/** With `join: []`, each PM2 worker of that replica would run alone, and win the same claims. */
+const ALONE = 'If there is only one replica, set HEARSAY_JOIN=127.0.0.1.'
 const NEEDS_KEY = `lists the other replicas, but this process may not join them without a key. ${SET_KEY}. ${ALONE}`
 const UNLISTED =
   'does not tell a replica where the others are, so each would run the same jobs. ' +
@@ -87,7 +88,12 @@ const SERVERLESS =
  * Render and Railway before Kubernetes, and Azure Functions before App Service.
  */
 const platforms: readonly Platform[] = [
-  { name: 'Railway', marker: 'RAILWAY_REPLICA_ID', nameVariable: 'RAILWAY_PRIVATE_DOMAIN', advice: UNLISTED },
+  {
+    name: 'Railway',
+    marker: 'RAILWAY_REPLICA_ID',
+    nameVariable: 'RAILWAY_PRIVATE_DOMAIN',
+    advice: UNLISTED,
+  },
   { name: 'Render', marker: 'RENDER', nameVariable: 'RENDER_DISCOVERY_SERVICE', advice: UNLISTED },
   { name: 'Azure Container Apps', marker: 'CONTAINER_APP_REPLICA_NAME', advice: UNLISTED },
   {

@@ -295,6 +295,11 @@ describe('the discovery settings', () => {
       expect(on({}, { HEARSAY_JOIN: '[]' }).discovery.by).toBe('nobody')
     })
 
+    it('advise a single replica of a setting with which its workers still meet', () => {
+      expect(() => on({})).toThrow('only one replica, set HEARSAY_JOIN=127.0.0.1.')
+      expect(on({}, { HEARSAY_JOIN: '127.0.0.1' }).discovery.addresses).toEqual(['127.0.0.1'])
+    })
+
     it('find the replicas through a coordinator', () => {
       expect(on({ key, coordinator }).discovery.by).toBe('coordinator')
     })
