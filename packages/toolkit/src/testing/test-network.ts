@@ -33,6 +33,11 @@ export interface TestCoordinator extends Coordinator {
 
 const LONGEST_LATENCY_MS = 1_000
 const SHORTEST_LEASE_MS = 1_000
+/**
+ * The time that processes need after a join to begin watching each other for a crash. Without a
+ * watch, a `crash` in the test's next line would look like a network split.
+ */
+const WATCH_MS = 50
 
 /** Real clusters on a virtual network in virtual time: no sockets, no threads and no waiting. */
 export interface TestNetwork extends AsyncDisposable {
@@ -110,6 +115,8 @@ class VirtualTestNetwork implements TestNetwork {
   async join(options?: JoinClusterOptions): Promise<Cluster> {
     if (this.closing !== undefined) throw closedError()
     const { cluster } = await this.deployment.join(options)
+    await this.deployment.advance(WATCH_MS)
+    await this.deployment.settle()
     this.callOrder.apply(cluster)
     return cluster
   }

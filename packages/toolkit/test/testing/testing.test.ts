@@ -82,6 +82,16 @@ describe('a test network', () => {
     expect(running.size).toBe(0)
   })
 
+  it.each([0, 5, 20])(
+    'fails over if one of two crashes as soon as both have joined, with latency %i',
+    async (latencyMs) => {
+      await using network = createTestNetwork({ latencyMs })
+      const [a, b] = [await network.join(), await network.join()]
+      network.crash(a)
+      expect(await b.lock('invoice', () => 'sent', { timeoutMs: 10_000 })).toBe('sent')
+    },
+  )
+
   it('aborts the lock of a crashed process at once, and grants it to another process', {
     tags: 'slow',
   }, async () => {
