@@ -68,6 +68,17 @@ describe('cacheable', () => {
     expect(await caches[2].get('price')).toBeUndefined()
   })
 
+  it('does not pass an invalidation back and forth between caches that were set up twice', async () => {
+    const { world, all, run } = await start()
+    const caches = all
+      .slice(0, 2)
+      .map(({ cluster }) => inStep(inStep(new Cacheable({ tags: true }), { cluster }), { cluster }))
+    await world.advance(1_000)
+    await run(caches[0].tags.invalidateTag('prices'))
+    await run(caches[0].set('price', 1, { tags: ['prices'] }))
+    expect(await read(caches)).toEqual([1, 1])
+  })
+
   it('drops a change without a valid timestamp', async () => {
     const { world, all, run } = await start()
     const cache = open(all[1])

@@ -59,7 +59,9 @@ export class CacheSync {
 
   constructor(cache: Cacheable, { cluster }: AdapterOptions) {
     this.cache = cache
-    this.invalidate = cache.tags.invalidateTags.bind(cache.tags)
+    // An earlier `inStep` may have wrapped the method, which would send each invalidation back.
+    const unwrapped = Object.getPrototypeOf(cache.tags) as Cacheable['tags']
+    this.invalidate = unwrapped.invalidateTags.bind(cache.tags)
     this.relay = new Relay('cacheable', {
       cluster,
       receive: (message, joined) => this.receive(message, joined),
