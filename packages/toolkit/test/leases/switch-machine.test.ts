@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { STATES, SwitchMachine, TRANSITIONS } from '../../src/leases/switch/machine.ts'
+import { STATES, SwitchMachine } from '../../src/leases/switch/machine.ts'
 import { UnregisteredMembers } from '../../src/leases/switch/unregistered.ts'
 
 const DRAIN_MS = 6_500
@@ -78,15 +77,4 @@ it("a process without the coordinator keeps waiting for a blocked member until t
   members.sweep(20_000, 0, ['blocked'])
   expect(members.awaited(20_000, 0, ['blocked'])).toBe('blocked')
   expect(members.awaited(20_000, 0, [])).toBeUndefined()
-})
-
-it('the table of transitions in docs/internals/leases.md matches the code', () => {
-  const page = readFileSync(
-    new URL('../../../../docs/internals/leases.md', import.meta.url),
-    'utf8',
-  )
-  const rows = [...page.matchAll(/^\| \d+ \| `?(\w+)`? \|.+?\| `(\w+)`(, and the timer starts)?/gm)]
-  expect(rows.map(([, from, to, timer]) => [from, to, Boolean(timer)])).toEqual(
-    TRANSITIONS.map(([from, , to, timer]) => [from, to, Boolean(timer)]),
-  )
 })

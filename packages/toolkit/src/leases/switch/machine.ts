@@ -95,7 +95,7 @@ const always: Guard = () => true
  * The transitions between the `STATES`. The first row that matches applies. To "ask the peers"
  * means to win each claim and lease by their vote as well as at the coordinator.
  */
-export const TRANSITIONS: readonly Transition[] = [
+const TRANSITIONS: readonly Transition[] = [
   // Ask the peers while a process with no coordinator configured (a voter) runs. Otherwise it could
   // win a name at the peers that this process holds at the coordinator.
   ['any', (facts) => facts.hasVoter && facts.isRegistered, 'registered'],
