@@ -12,7 +12,6 @@ const MAX_TRACKED_BYTES = 8_192
 
 /** Validates a presence entry. Its size is limited because it is replicated to other processes. */
 export function checkTracked(key: string, meta: unknown): void {
-  checkKey(key)
   const { length } = encodeOne({ key, meta }).data
   if (length <= MAX_TRACKED_BYTES) return
   throw new HearsayError(

@@ -44,7 +44,7 @@ export function listen(add: () => () => unknown, options: ListenerOptions | unde
 }
 
 /** @throws HearsayError ERR_CONFIG */
-export function checkFunction(given: unknown, what = 'A listener'): void {
+export function checkFunction(given: unknown, what: string): void {
   if (typeof given === 'function') return
   throw new HearsayError('ERR_CONFIG', `${what} must be a function, not ${typeof given}.`)
 }
@@ -84,7 +84,6 @@ export class Emitter<Arguments extends readonly unknown[]> {
    * listener, and returns whether the listener was still registered.
    */
   add(call: (...given: Arguments) => unknown): () => boolean {
-    checkFunction(call)
     const listener = { call }
     this.listeners.add(listener)
     this.called = undefined

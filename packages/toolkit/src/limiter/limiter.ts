@@ -115,7 +115,7 @@ export class Limiter {
    */
   take(key: string, cost = 1): Promise<Taken> {
     const taking = new Promise<Taken>((resolve) => {
-      this.check(key, cost)
+      this.checkCost(cost)
       this.host.checkOpen()
       this.decide(this.takeOf(key, 'add', cost, this.options.limit), resolve, true)
     })
@@ -130,7 +130,6 @@ export class Limiter {
   async peek(key: string): Promise<Taken> {
     const { limit } = this.options
     const cost = Math.min(1, limit)
-    this.check(key, cost)
     const take = this.takeOf(key, 'add', 0, limit)
     const reading = new Promise<Counted>((resolve) => {
       this.host.checkOpen()
@@ -161,7 +160,6 @@ export class Limiter {
    * their caches, or hold a reserved part of its limit.
    */
   async resetHere(key: string): Promise<void> {
-    this.check(key, this.options.limit)
     await this.count(key, 'delete', 0)
     this.host.lift(this.name, key)
   }
@@ -285,14 +283,11 @@ export class Limiter {
     }
   }
 
-  private check(key: unknown, cost: number): void {
+  private checkCost(cost: number): void {
     const { limit } = this.options
-    if (typeof key === 'string' && typeof cost === 'number' && cost > 0 && cost <= limit) return
-    const why =
-      typeof key === 'string'
-        ? `lets ${limit} through in a window, so a cost of ${cost} cannot be taken.`
-        : `counts by a key, which must be text, not ${typeof key}.`
-    throw new HearsayError('ERR_CONFIG', `"${this.name}" ${why}`)
+    if (cost > 0 && cost <= limit) return
+    const text = `"${this.name}" lets ${limit} through in a window, so a cost of ${cost} cannot be taken.`
+    throw new HearsayError('ERR_CONFIG', text)
   }
 }
 

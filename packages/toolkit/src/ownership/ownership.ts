@@ -1,4 +1,3 @@
-import { checkKey } from '../common/checks.ts'
 import { Emitter } from '../common/emitter.ts'
 import { anything } from '../common/shapes.ts'
 import type { Member } from '../node/members/membership.ts'
@@ -30,14 +29,12 @@ export class Ownership {
   }
 
   owner(key: string, { handles }: OwnerOptions): Member | undefined {
-    checkKey(key)
     if (this.node.isClosed) return undefined
     const name = this.node.view.owner(key, handles)
     return name === undefined ? undefined : this.node.membership.get(name)
   }
 
   owners(key: string, count: number, { handles }: OwnerOptions): readonly Member[] {
-    checkKey(key)
     const { view, membership, isClosed } = this.node
     if (isClosed) return []
     return view.owners(key, count, handles).flatMap((name) => membership.get(name) ?? [])

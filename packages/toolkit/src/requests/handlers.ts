@@ -1,5 +1,5 @@
 import { checkName, checkTiming } from '../common/checks.ts'
-import { checkFunction, type Stop } from '../common/emitter.ts'
+import type { Stop } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { anything, type Check } from '../common/shapes.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
@@ -42,7 +42,6 @@ export class Handlers implements Feature {
   handle<Data, Result>(name: string, handler: Handler<Data, Result>): Stop {
     const { node, names } = this
     checkName(name)
-    checkFunction(handler, 'A handler')
     node.checkOpen(`"${name}" cannot be handled`)
     const counted: Handler<Data, Result> = (data, caller) => {
       this.handled++

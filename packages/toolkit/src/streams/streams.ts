@@ -1,6 +1,5 @@
 import { calls } from '../common/calls.generated.ts'
 import { checkName, checkTiming } from '../common/checks.ts'
-import { checkFunction } from '../common/emitter.ts'
 import { type ErrorCode, HearsayError } from '../common/errors.ts'
 import { keyOf, labelOf } from '../common/ids.ts'
 import { channels, type TraceHeaders, trace } from '../common/tracing.ts'
@@ -116,10 +115,9 @@ export class NamedStreams<Data> implements Streams<Data> {
   }
 
   start(id: string, produce: Producer<Data> | WebProducer<Data>): Promise<void> {
-    return this.call('start', id, (wanted, headers) => {
-      checkFunction(produce, 'A producer')
-      return this.client.admit(wanted, () => this.startJob(wanted, produce, headers))
-    })
+    return this.call('start', id, (wanted, headers) =>
+      this.client.admit(wanted, () => this.startJob(wanted, produce, headers)),
+    )
   }
 
   read(id: string, options?: ReadOptions): Promise<AsyncIterable<StreamChunk<Data>> | undefined> {

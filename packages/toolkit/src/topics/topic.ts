@@ -4,7 +4,6 @@ import { calls } from '../common/calls.generated.ts'
 import { checkTiming, RESERVED } from '../common/checks.ts'
 import {
   checkEvent,
-  checkFunction,
   Emitter,
   type ListenerOptions,
   listen,
@@ -173,7 +172,6 @@ export class Topic<Data> {
     listener: (data: Data, delivery: Delivery) => unknown,
     options: ListenerOptions = {},
   ): Stop {
-    checkFunction(listener)
     checkTiming('subscribe', options)
     return this.listen((data, delivery) => listener(data, delivery), options.signal)
   }

@@ -1,6 +1,5 @@
 import { withInherited } from '@hearsay/memberlist/internal'
 import { checkName, checkTiming } from '../../common/checks.ts'
-import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { within } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
@@ -111,7 +110,6 @@ export class Locks implements Feature {
   ): Promise<Awaited<Result> | undefined> {
     const { node, counts } = this
     const options = withInherited(given, ['signal', 'timeoutMs', 'ifAvailable'])
-    checkFunction(work, 'The work of a lock')
     this.check(name, options)
     if (this.isUnavailable(name, options)) return undefined
     const turn = await this.acquire(name, options, calledAt)

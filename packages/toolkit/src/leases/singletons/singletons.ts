@@ -82,9 +82,6 @@ export class Singletons implements Feature {
     const { node } = this
     checkName(name)
     node.checkOpen(`"${name}" cannot run here`)
-    if (typeof run !== 'function') {
-      throw new HearsayError('ERR_CONFIG', `The singleton "${name}" needs a function to run.`)
-    }
     const known = this.byName.get(name)
     if (known === undefined) this.admit(name)
     const singleton = known ?? new Singleton(node, this.backend, this.leases, name)
