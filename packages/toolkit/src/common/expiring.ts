@@ -94,14 +94,6 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     this.resize(key, 0)
   }
 
-  clear(): void {
-    for (const key of this.extraBytes.keys()) this.resize(key, 0)
-    this.budget?.share.release(this.size * this.budget.entryBytes)
-    this.entries.clear()
-    this.sizeByName.clear()
-    this.cursor = this.entries.entries()
-  }
-
   /** Checks the next `count` entries at the cursor, and removes those that have expired. */
   sweep(now: number, count: number): void {
     for (let left = Math.min(count, this.size); left > 0; left--) {

@@ -210,7 +210,10 @@ it('a process keeps refusing a rate limit key even after it learns that the proc
   expect([await each(take), await each(take)]).toEqual([[true], [false]])
   await world.join()
   await world.advance(3_000)
-  for (const { node } of world.processes) node.use(Limiters).counts.entries.clear()
+  for (const { node } of world.processes) {
+    const { entries } = node.use(Limiters).counts
+    for (const key of [...entries.keys()]) entries.delete(key)
+  }
   expect(await each(take)).toEqual([false])
   await each((key) => all[2].limits.peek(key))
   expect(await each(take)).toEqual([false])
