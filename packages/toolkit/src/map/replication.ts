@@ -18,17 +18,7 @@ export function replicate(node: ClusterNode, store: EmbeddedStore): void {
   const send = (member: string, data: Uint8Array): Promise<unknown> => {
     const returning = provisional.whileAbsent(member)
     if (returning !== undefined) return returning.then(() => send(member, data))
-    const request = {
-      handler: MAP_HANDLER,
-      key: undefined,
-      timeoutMs: 5_000,
-      isTransfer: true,
-      form: BYTES,
-      data,
-    }
-    return new Promise((resolve) => {
-      requests.requestBytes(member, request, ({ outcome }) => resolve(outcome === 'value'))
-    })
+    return requests.transferBytes(member, MAP_HANDLER, data, 5_000)
   }
   const replica = store.connect(
     self.name,

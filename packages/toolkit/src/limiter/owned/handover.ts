@@ -65,13 +65,12 @@ export class CountHandover<Copy extends Keyed> {
       (data) => decode(keyCodec, data),
       (keys) => encode(codec, copiesOf(keys)),
     )
-    peers.respond(
+    peers.listen(
       peers.handlers.store,
       (data) => decode(codec, data),
       (copies) => {
         for (const copy of copies) table.merge(copy)
         this.check(copies)
-        return new Uint8Array(0)
       },
     )
   }
@@ -263,7 +262,12 @@ export class CountHandover<Copy extends Keyed> {
     }
     const data = encode(this.kind.copies, copies)
     this.receivers.add(owner)
-    const isStored = await peers.transfer(owner, peers.handlers.store, data, STORE_MS)
+    const isStored = await this.node.requests.transferBytes(
+      owner,
+      peers.handlers.store,
+      data,
+      STORE_MS,
+    )
     this.receivers.delete(owner)
     return isStored
   }

@@ -107,19 +107,6 @@ export class OwnerPeers {
   }
 
   /**
-   * Sends a batch of entries, and resolves with whether the member has accepted it. The timeout
-   * counts from when data last moved on the link.
-   */
-  transfer(member: string, handler: string, data: Uint8Array, timeoutMs: number): Promise<boolean> {
-    const request = { handler, key: undefined, timeoutMs, isTransfer: true, form: BYTES, data }
-    return new Promise((resolve) => {
-      this.node.requests.requestBytes(member, request, ({ outcome }) =>
-        resolve(outcome === 'value'),
-      )
-    })
-  }
-
-  /**
    * Like `request`, but passes the reply to `read` before any later message from that member is
    * handled.
    */

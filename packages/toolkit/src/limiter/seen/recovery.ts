@@ -215,10 +215,11 @@ export class CountRecovery {
   }
 
   private async send(member: string, all: readonly Tally[]): Promise<boolean> {
-    const { peers } = this
+    const { node, peers } = this
     const owner = peers.instanceOf(member)
     const data = encode(this.seen.codec, all)
-    if (!(await peers.transfer(member, peers.handlers.restore, data, RESTORE_MS))) return false
+    const { restore } = peers.handlers
+    if (!(await node.requests.transferBytes(member, restore, data, RESTORE_MS))) return false
     for (const { key } of all) this.seen.markKnownTo(key, owner)
     return true
   }

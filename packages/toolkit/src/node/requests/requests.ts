@@ -9,7 +9,7 @@ import type {
   RequestResult,
 } from '@hearsay/memberlist/links'
 import { asReceived, encodeContent } from '../../codec/content.ts'
-import { decodeOne } from '../../codec/values.ts'
+import { BYTES, decodeOne } from '../../codec/values.ts'
 import type { Check } from '../../common/shapes.ts'
 import { Condition } from '../../common/timing.ts'
 import type { Clock } from '../../runtime/runtime.ts'
@@ -186,6 +186,19 @@ export class Requests {
    */
   transfer(member: string, handler: string, value: unknown, timeoutMs?: number): Promise<unknown> {
     return this.request(member, handler, value, { timeoutMs, isTransfer: true })
+  }
+
+  /** Like `transfer`, for bytes that are already encoded. Resolves with whether they were accepted. */
+  transferBytes(
+    member: string,
+    handler: string,
+    data: Uint8Array,
+    timeoutMs: number,
+  ): Promise<boolean> {
+    const request = { handler, key: undefined, timeoutMs, isTransfer: true, form: BYTES, data }
+    return new Promise((resolve) => {
+      this.requestBytes(member, request, ({ outcome }) => resolve(outcome === 'value'))
+    })
   }
 
   /** How much longer the member's answers may be late because its link is still gaining speed. */
