@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import type { StoreRegistry } from '../../leases/store/coordinator.ts'
 
-export interface RecordRow {
+interface RecordRow {
   /**
    * The values that identify the store: the record's random id, and values such as the database's
    * name, which differ if the tables were cloned on the same server.

@@ -11,7 +11,7 @@ import { endIdleFences } from './idle-fences.ts'
 import { PostgresLeases } from './leases.ts'
 import { PostgresMembers } from './members.ts'
 import { checkOtherSchemas } from './other-schemas.ts'
-import { PostgresRecord } from './record.ts'
+import { recordOf } from './record.ts'
 import { sweep } from './sweep.ts'
 import { driverOptions } from './url.ts'
 
@@ -57,7 +57,7 @@ export function postgresCoordinator(
     return {
       leases,
       members: new PostgresMembers(database, app, endFences),
-      record: new PostgresRecord(database, app, endpointText(host, port)),
+      record: recordOf(database, app, endpointText(host, port)),
       server: database.server,
       slowRenewalAdvice: OLD_SNAPSHOT_ADVICE,
       verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),

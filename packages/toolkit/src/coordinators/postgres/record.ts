@@ -1,4 +1,4 @@
-import type { RecordRow, RecordTable } from '../database/registry.ts'
+import type { RecordTable } from '../database/registry.ts'
 import type { Database } from './database.ts'
 
 /**
@@ -24,41 +24,28 @@ const establishSql = (schema: string): string => `
  * flag `isEstablished`. The flag is 1 once every process uses the coordinator, and the peers no
  * longer vote on claims and leases.
  */
-export class PostgresRecord implements RecordTable {
-  private readonly database: Database
-  private readonly app: string
-  private readonly server: string
-
-  constructor(database: Database, app: string, server: string) {
-    this.database = database
-    this.app = app
-    this.server = server
-  }
-
-  async find(signal: AbortSignal): Promise<RecordRow | undefined> {
-    const { database, app, server } = this
-    let schema = ''
-    const [row] = await database.query<'holder' | 'token' | 'tableoid' | 'database'>((found) => {
-      schema = found
-      return { text: readSql(schema), values: [app] }
-    }, signal)
-    if (row === undefined) return undefined
-    return {
-      // Include the table's oid and the database's name. A clone of the table or database has the
-      // same row, but is a different store.
-      identity: [row.holder, row.tableoid, row.database],
-      location: `the schema ${schema} of the database ${row.database} at ${server}`,
-      isEstablished: row.token === '1',
-    }
-  }
-
-  create(random: string, signal: AbortSignal): Promise<unknown> {
-    const values = [this.app, random]
-    return this.database.query((schema) => ({ text: createSql(schema), values }), signal)
-  }
-
-  async setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void> {
-    const values = [this.app, Number(isEstablished)]
-    await this.database.query((schema) => ({ text: establishSql(schema), values }), signal)
+export function recordOf(database: Database, app: string, server: string): RecordTable {
+  return {
+    find: async (signal) => {
+      let schema = ''
+      const [row] = await database.query<'holder' | 'token' | 'tableoid' | 'database'>((found) => {
+        schema = found
+        return { text: readSql(schema), values: [app] }
+      }, signal)
+      if (row === undefined) return undefined
+      return {
+        // Include the table's oid and the database's name. A clone of the table or database has the
+        // same row, but is a different store.
+        identity: [row.holder, row.tableoid, row.database],
+        location: `the schema ${schema} of the database ${row.database} at ${server}`,
+        isEstablished: row.token === '1',
+      }
+    },
+    create: (random, signal) =>
+      database.query((schema) => ({ text: createSql(schema), values: [app, random] }), signal),
+    setEstablished: async (isEstablished, signal) => {
+      const values = [app, Number(isEstablished)]
+      await database.query((schema) => ({ text: establishSql(schema), values }), signal)
+    },
   }
 }
