@@ -52,45 +52,50 @@ export class Membership {
   /**
    * Emits when another member has joined or changed, before the application's listeners are called.
    */
-  readonly present: Emitter<[member: PlainMember]>
-  readonly absent: Emitter<[name: string, how: 'left' | 'failed']>
+  readonly present = this.emitter<[member: PlainMember]>()
+  readonly absent = this.emitter<[name: string, how: 'left' | 'failed']>()
   /**
    * Emits just before `absent` if the failure is provisional, which means that it was reported
    * early and may be a false alarm. See `ProvisionalFailures`.
    */
-  readonly failsEarly: Emitter<[name: string]>
+  readonly failsEarly = this.emitter<[name: string]>()
   /**
    * Emits when a member that was provisionally reported as failed has not come back in time, which
    * confirms the failure.
    */
-  readonly staysFailed: Emitter<[name: string]>
+  readonly staysFailed = this.emitter<[name: string]>()
   /**
    * Emits when a member is suspected, or has refuted the suspicion. A postponed failure (see
    * `postponed`) also counts as a suspicion.
    */
-  readonly suspicions: Emitter<[name: string, isSuspected: boolean]>
+  readonly suspicions = this.emitter<[name: string, isSuspected: boolean]>()
   /** Emits when a process of another application has contacted us. */
-  readonly otherApps: Emitter<[host: string | undefined]>
+  readonly otherApps = this.emitter<[host: string | undefined]>()
   /** Emits when another process notifies us that we are missing its map writes. */
-  readonly notices: Emitter<[from: string]>
+  readonly notices = this.emitter<[from: string]>()
   /** Emits when another process has announced by UDP packet that it is leaving. */
-  readonly byes: Emitter<[from: string, instanceId: string, isExiting: boolean]>
+  readonly byes = this.emitter<[from: string, instanceId: string, isExiting: boolean]>()
   /** Emits when a port that is watched with `watchPort` has refused a connection. */
-  readonly closedPorts: Emitter<[name: string, instanceId: string]>
+  readonly closedPorts = this.emitter<[name: string, instanceId: string]>()
   /**
    * Emits when we have seen a member's end: its crash watch closed, its port refuses connections,
    * and it answers no ping. Gossip may report the failure earlier or much later. A process watches
    * only five others, and a tunnel that resets and refuses connections looks the same.
    */
-  readonly crashes: Emitter<[name: string]>
+  readonly crashes = this.emitter<[name: string]>()
   /** Emits when a member has answered `pingPort`. */
-  readonly answeringPorts: Emitter<[name: string, instanceId: string]>
+  readonly answeringPorts = this.emitter<[name: string, instanceId: string]>()
   private readonly byName = new Map<string, Member>()
   private readonly plain = new Map<string, PlainMember>()
   private readonly clock: Clock
   private readonly logger: Logger
+  private readonly failures: Failures
   private readonly thread: MemberThread
-  private readonly emitters: Record<MemberEvent, Emitter<Parameters<MemberListener>>>
+  private readonly emitters: Record<MemberEvent, Emitter<Parameters<MemberListener>>> = {
+    join: this.emitter(),
+    leave: this.emitter(),
+    fail: this.emitter(),
+  }
   private opened: (message: FromMember) => void = () => undefined
   private readonly joins = new Map<number, (report: JoinReport) => void>()
   private lastJoinId = 0
@@ -116,28 +121,10 @@ export class Membership {
     failures = new Failures(logger, runtime.clock),
     hasLink: (name: string) => boolean = () => false,
   ) {
-    const failed = (error: unknown): void => {
-      failures.report('A listener for members failed', error)
-    }
     this.clock = runtime.clock
     this.logger = logger
+    this.failures = failures
     this.hasLink = hasLink
-    this.present = new Emitter(failed)
-    this.absent = new Emitter(failed)
-    this.failsEarly = new Emitter(failed)
-    this.staysFailed = new Emitter(failed)
-    this.suspicions = new Emitter(failed)
-    this.otherApps = new Emitter(failed)
-    this.notices = new Emitter(failed)
-    this.byes = new Emitter(failed)
-    this.closedPorts = new Emitter(failed)
-    this.crashes = new Emitter(failed)
-    this.answeringPorts = new Emitter(failed)
-    this.emitters = {
-      join: new Emitter(failed),
-      leave: new Emitter(failed),
-      fail: new Emitter(failed),
-    }
     this.thread = runtime.startMember((message) => this.receive(message))
   }
 
@@ -310,6 +297,10 @@ export class Membership {
   /** Leaves synchronously, for use while the process is exiting. */
   leaveNow(withinMs: number, bye: Bye, tails: readonly AddressedTail[]): void {
     this.thread.leaveNow(withinMs, { type: 'leave', bye, tails })
+  }
+
+  private emitter<Arguments extends readonly unknown[]>(): Emitter<Arguments> {
+    return new Emitter((error) => this.failures.report('A listener for members failed', error))
   }
 
   private receive(message: FromMember): void {
