@@ -32,6 +32,11 @@ export class CommandFailure extends Error {
     this.code = code
     this.hint = hint
   }
+
+  /** Returns a copy whose message also says how far the command got. */
+  withOutcome(outcome: string): CommandFailure {
+    return new CommandFailure(this.exitCode, this.code, `${this.message} ${outcome}`, this.hint)
+  }
 }
 
 /**

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { advertiseHost } from '@hearsay/memberlist/internal'
+import { advertiseHost, isWildcardHost } from '@hearsay/memberlist/internal'
 import { usageFailure } from '../failure.ts'
 import { type GivenAddress, isLoopback } from './address.ts'
 import type { agentFlags } from './agent-flags.ts'
@@ -102,13 +102,9 @@ function needsIPv6(advertise: GivenAddress | undefined): boolean {
   return isIP(advertise?.host ?? advertiseHost('0.0.0.0') ?? advertiseHost('::') ?? '') === 6
 }
 
-function isWildcard(host: string): boolean {
-  return host === '0.0.0.0' || host === '::'
-}
-
 function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress, label: string) {
   if (advertise === undefined) return
-  if (isWildcard(advertise.host) || advertise.port === 0) {
+  if (isWildcardHost(advertise.host) || advertise.port === 0) {
     throw usageFailure(
       `${label} is ${advertise.host}${advertise.port === 0 ? ':0' : ''}; expected an address that others can reach, with a port from 1 to 65535.`,
     )

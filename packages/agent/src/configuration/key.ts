@@ -1,7 +1,7 @@
-import { decodeKey, KEY_LENGTHS } from '@hearsay/memberlist/internal'
+import { decodeKey, KEY_LENGTHS, keyId } from '@hearsay/memberlist/internal'
 import { Refusal } from './refusal.ts'
 
-export { keyId } from '@hearsay/memberlist/internal'
+export { keyId }
 
 const takes = '16, 24 or 32 bytes in base64 or hexadecimal (`hearsay keygen` makes one)'
 
@@ -18,4 +18,10 @@ export function readKey(text: string): Uint8Array {
 
 export function keyText(key: Uint8Array): string {
   return Buffer.from(key).toString('base64')
+}
+
+/** Returns undefined for an invalid key. */
+export function idOfKeyText(text: string): string | undefined {
+  const bytes = decodeKey(text)
+  return bytes && KEY_LENGTHS.includes(bytes.length) ? keyId(bytes) : undefined
 }

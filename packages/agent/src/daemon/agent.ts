@@ -131,11 +131,7 @@ export class Agent implements AgentServices, Disposable {
     if (this.damagedFolder !== undefined) this.completeness.damaged()
     const hasAllKeys = () => this.completeness.reason === undefined
     this.saved = new SavedMembers({ ...parts, hasAllKeys })
-    this.problems = new OwnProblems({
-      ...parts,
-      readiness: this.readiness,
-      lostSources: () => this.readiness.firstCopy.lostSources,
-    })
+    this.problems = new OwnProblems({ ...parts, readiness: this.readiness })
     this.successors = new SuccessorSearch({ ...parts, isLeaving: () => this.isLeaving })
     parts.peers.answer(dismissal, isText, (name) => this.dismissHere(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)

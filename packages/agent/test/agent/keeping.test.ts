@@ -17,7 +17,8 @@ import { isLocked } from '../../../kv/test/storage/is-locked.ts'
 import { keyId, keyText } from '../../src/configuration/key.ts'
 import { HttpProblem } from '../../src/contract/problem.ts'
 import { checkDataDirectory, DataDirectory } from '../../src/daemon/disk/data-directory.ts'
-import { Keys, readKeyringFile, writeKeyringFile } from '../../src/daemon/network/keys.ts'
+import { readKeyringFile, writeKeyringFile } from '../../src/daemon/disk/saved-keys.ts'
+import { Keys } from '../../src/daemon/network/keys.ts'
 import { failureOf } from '../fakes/failure-of.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 
@@ -98,7 +99,8 @@ describe('The gossip keys of an agent', () => {
     keys.add(keyId(second), true)
     keys.remove(keyId(first))
     expect(keys.list(false)).toEqual({ keys: [{ id: keyId(second), bytes: 32, primary: true }] })
-    expect(saved).toEqual([[first, second], [second, first], [second]])
+    const [one, two] = [Buffer.from(first), Buffer.from(second)]
+    expect(saved).toEqual([[one, two], [two, one], [two]])
   })
 
   test('change even if they cannot be saved, and the client gets status 507', () => {

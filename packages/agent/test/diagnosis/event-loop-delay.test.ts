@@ -1,12 +1,14 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { EventLoopDelay } from '../../src/daemon/diagnosis/event-loop-delay.ts'
+import { fakeNow } from '../fakes/fake-now.ts'
 
 /** @param lateMs the delay of each timer tick, in order */
 function overloadAfter(lateMs: readonly number[]): number | undefined {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   onTestFinished(() => void vi.useRealTimers())
   let now = 0
-  using delay = new EventLoopDelay(() => now)
+  fakeNow(performance, () => now)
+  using delay = new EventLoopDelay()
   for (const late of lateMs) {
     now += 250 + late
     vi.advanceTimersByTime(250)

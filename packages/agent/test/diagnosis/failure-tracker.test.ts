@@ -3,18 +3,19 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { FailureTracker } from '../../src/daemon/diagnosis/failure-tracker.ts'
 import { memberJson } from '../../src/daemon/events/member-json.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
+import { fakeNow } from '../fakes/fake-now.ts'
 
 const dayMs = 86_400_000
 
 function trackerOf(...names: readonly string[]) {
   const list = new FakeMemberlist(names.map((name, index) => at(name, index)))
   const clock = { now: dayMs }
+  fakeNow(Date, () => clock.now)
   const forgotten: string[] = []
   const failures = new FailureTracker({
     list,
     forgetAfterMs: 7 * dayMs,
     onForgotten: ({ name }) => forgotten.push(name),
-    now: () => clock.now,
   })
   onTestFinished(() => failures[Symbol.dispose]())
   const tell = (type: 'join' | 'leave' | 'fail' | 'forget', name: string, port?: number) => {

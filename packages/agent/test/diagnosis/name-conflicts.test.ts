@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { NameConflicts } from '../../src/daemon/diagnosis/name-conflicts.ts'
 import type { Reachability, Target } from '../../src/daemon/diagnosis/port-probe.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
+import { fakeNow } from '../fakes/fake-now.ts'
 
 /** An agent that has just heard of a second process called `b`. */
 function heardOfTwo() {
@@ -14,7 +15,8 @@ function heardOfTwo() {
     [Symbol.dispose]: () => {},
   }
   let now = 1_000
-  const conflicts = new NameConflicts(list, reach, () => now)
+  fakeNow(Date, () => now)
+  const conflicts = new NameConflicts(list, reach)
   list.tell({ type: 'conflict', existing, other: memberOf('b', { port: 2 }) })
   now += 500
   return { list, conflicts, ports }

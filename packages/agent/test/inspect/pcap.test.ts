@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { samples } from '../../../memberlist/test/wire/samples.ts'
 import { bytesOf } from '../../../memberlist/test/wire/stream-samples.ts'
 import { inspect } from '../../src/cli/inspect/inspect.ts'
-import { type CapturedInput, isCapture, readCapture } from '../../src/cli/inspect/pcap.ts'
+import { type CapturedInput, readCapture } from '../../src/cli/inspect/pcap.ts'
+import { isCapture } from '../../src/cli/inspect/pcap-file.ts'
 import { concat, FIRST_MS, flags, ipv4, ipv6, linked, pcap, pcapng, tcp, udp } from './captures.ts'
 
 const there = { source: 40_000, destination: 7_946 }

@@ -4,6 +4,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { historySchema } from '../../src/contract/live-schemas.ts'
 import { MetricHistory } from '../../src/daemon/metrics/history.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
+import { fakeNow } from '../fakes/fake-now.ts'
 
 const histories: MetricHistory[] = []
 afterEach(() => {
@@ -30,7 +31,8 @@ function historyOf() {
   const list = new CountingMemberlist([memberOf('b'), memberOf('c', { state: 'left' })])
   const stored = { keys: 0, bytes: 0 }
   const clock = { now: start * 1_000 }
-  const history = new MetricHistory({ list, store: { stats: () => stored }, now: () => clock.now })
+  fakeNow(Date, () => clock.now)
+  const history = new MetricHistory({ list, store: { stats: () => stored } })
   histories.push(history)
   const sample = (count = 1) => {
     for (let done = 0; done < count; done++) {

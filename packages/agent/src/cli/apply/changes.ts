@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { decodeEntry, entryLine } from '../../contract/export-format.ts'
 import { CommandFailure, exitCodes } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
-import { type Caveats, readEntries, writeEntries } from '../backup/transfer.ts'
+import { type Caveats, type ImportTotals, readEntries, writeEntries } from '../backup/transfer.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { keyPath } from '../client/kv-key.ts'
 
@@ -55,7 +55,7 @@ export async function change(
   client: ApiClient,
   writes: Settings,
   deletes: readonly string[],
-  done: { keys: number; bytes: number; expired: number },
+  done: ImportTotals,
 ): Promise<void> {
   const lines = [...writes].map(([key, value]) =>
     entryLine({ key, value, expiresAt: undefined }).trimEnd(),

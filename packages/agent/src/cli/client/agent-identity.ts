@@ -1,9 +1,10 @@
 import { lookup, resolveSrv } from 'node:dns/promises'
 import { cleanJoinAddress, splitList } from '@hearsay/input'
+import type { Endpoint } from '@hearsay/memberlist'
 import { parseJoinAddress, systemClock, within } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { isLoopback } from '../../configuration/address.ts'
-import { keyId, readKey } from '../../configuration/key.ts'
+import { idOfKeyText } from '../../configuration/key.ts'
 import { coordinatorId, idsIn } from '../../contract/configuration-report.ts'
 import { configSchema, keysSchema, memberSchema } from '../../contract/schemas.ts'
 import type { ApiClient } from './api-client.ts'
@@ -76,13 +77,7 @@ export class AgentIdentity {
       ...this.configuredIds('key'),
       ...this.configuredIds('unused-key'),
     ]
-    return texts.some((text) => {
-      try {
-        return ids.includes(keyId(readKey(text)))
-      } catch {
-        return false
-      }
-    })
+    return texts.flatMap((text) => idOfKeyText(text) ?? []).some((id) => ids.includes(id))
   }
 
   private async knowsAnyOf(texts: readonly string[]): Promise<boolean> {
@@ -108,12 +103,7 @@ export class AgentIdentity {
   }
 }
 
-/** A resolved join address. The port is 0 if the address does not specify one. */
-interface Endpoint {
-  readonly host: string
-  readonly port: number
-}
-
+/** Resolves a join address. The port is 0 if the address does not specify one. */
 async function resolve(address: string): Promise<Endpoint[]> {
   const { host, port, kind } = parseJoinAddress(address, 0)
   if (kind === 'literal') return [{ host, port }]

@@ -1,20 +1,14 @@
-import { kvLimits } from '@hearsay/kv'
+import { kvLimits, type ListOptions } from '@hearsay/kv'
 import { type KvEntryJson, kvEntrySchema, kvListSchema } from '../../contract/kv-schemas.ts'
 import type { ApiClient } from './api-client.ts'
 import { queryText } from './kv-key.ts'
-
-interface KeyRange {
-  readonly prefix?: string | undefined
-  readonly after?: string | undefined
-  readonly limit?: number | undefined
-}
 
 const pageSchema = kvListSchema.loose().extend({ entries: kvEntrySchema.loose().array() })
 
 /** Lists the keys in a range, with one request for each page. */
 export async function* pages(
   client: ApiClient,
-  { prefix, limit = Number.POSITIVE_INFINITY, after: first }: KeyRange,
+  { prefix, limit = Number.POSITIVE_INFINITY, after: first }: ListOptions,
 ): AsyncGenerator<readonly KvEntryJson[]> {
   let after = first
   for (let left = limit; left > 0; ) {

@@ -82,7 +82,10 @@ const sections: Readonly<Record<string, Section>> = {
   'Other tools:': {
     sim: ['simulate a cluster: what will these settings do with N members?', sim],
     'sim list': ['list the scenarios, and the question that each answers', sim],
-    'sim replay': ['repeat runs exactly, and show what led to a failed check', sim],
+    'sim replay': [
+      'repeat runs exactly, and show what led to a failed check',
+      () => import('./sim-replay.ts'),
+    ],
     completion: [
       'print a completion script for a shell',
       async () => {

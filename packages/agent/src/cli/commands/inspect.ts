@@ -11,7 +11,7 @@ import { bytesFromHex, captureInputs, type InspectInput, textInputs } from '../i
 import { inspect as inspectBytes } from '../inspect/inspect.ts'
 import { channels } from '../inspect/inspection.ts'
 import { inspectionLines } from '../inspect/lines.ts'
-import { isCapture } from '../inspect/pcap.ts'
+import { isCapture } from '../inspect/pcap-file.ts'
 import { command, type Invocation } from './command.ts'
 import { readAll } from './input.ts'
 

@@ -1,5 +1,5 @@
 import { toggle } from '../../configuration/flag.ts'
-import { keyId, readKey } from '../../configuration/key.ts'
+import { idOfKeyText } from '../../configuration/key.ts'
 import { type KeysJson, keysSchema } from '../../contract/schemas.ts'
 import { CommandFailure, exitCodes, usageFailure } from '../../failure.ts'
 import type { Output } from '../../output/output.ts'
@@ -104,7 +104,8 @@ interface Risks {
 
 async function risksOf(client: ApiClient, change: KeyChange, key: string): Promise<Risks> {
   const isId = /^[0-9a-f]{16}$/.test(key)
-  const id = isId ? key : idOf(key)
+  const id = isId ? key : idOfKeyText(key)
+  // The agent explains what is wrong with an invalid key.
   if (id === undefined) return {}
   const call = { path: '/v1/keys?members', takesMs: reportsMs }
   const answer = await client.call(call, keysSchema.loose())
@@ -138,15 +139,6 @@ function cutOffOf({ members = [] }: KeysJson, change: KeyChange, id: string): st
   return change === 'use'
     ? `${who}, which ${isOne ? 'lacks' : 'lack'} the key ${id}`
     : `${who}, which still ${isOne ? 'encrypts' : 'encrypt'} with the key ${id}`
-}
-
-/** Returns undefined for an invalid key, because the agent explains what is wrong with it. */
-function idOf(key: string): string | undefined {
-  try {
-    return keyId(readKey(key))
-  } catch {
-    return undefined
-  }
 }
 
 async function readOperand(operand = '', io: ProcessIo): Promise<string> {

@@ -52,13 +52,7 @@ export const kvApply = clientCommand({
         const outcome = `The run stopped with ${count()} confirmed. You can repeat it.`
         // `main` does not print the abort error that a signal causes.
         if (io.interrupted.aborted) output.narrate(outcome)
-        if (!(error instanceof CommandFailure)) throw error
-        throw new CommandFailure(
-          error.exitCode,
-          error.code,
-          `${error.message} ${outcome}`,
-          error.hint,
-        )
+        throw error instanceof CommandFailure ? error.withOutcome(outcome) : error
       })
     }
     const unchanged = settings.size - added.length - changed.length

@@ -12,13 +12,8 @@ import { CommandFailure, exitCodes, reasonOf, usageFailure } from '../../failure
 import { printable } from '../../output/printable.ts'
 import { type Progress, withProgress } from '../../output/progress.ts'
 import type { Sink } from '../../output/streams.ts'
-import { type Caveats, readEntries, writeEntries } from '../backup/transfer.ts'
+import { type Caveats, type ImportTotals, readEntries, writeEntries } from '../backup/transfer.ts'
 import { clientCommand, introduceAgent } from './command.ts'
-
-interface Totals {
-  keys: number
-  bytes: number
-}
 
 type Lines = AsyncIterable<string | Buffer>
 
@@ -195,7 +190,7 @@ export const kvImport = clientCommand({
   },
 })
 
-function totalsText({ keys, bytes }: Totals): string {
+function totalsText({ keys, bytes }: Omit<ImportTotals, 'expired'>): string {
   return `${keys} ${keys === 1 ? 'key' : 'keys'} (${byteSizeText(bytes)})`
 }
 
@@ -262,9 +257,7 @@ async function replaceFile(file: string, lines: Lines): Promise<void> {
 
 /** Appends `outcome`, which says how far the command got, to the error's message. */
 function explained(error: unknown, file: string, outcome: string): unknown {
-  if (error instanceof CommandFailure) {
-    return new CommandFailure(error.exitCode, error.code, `${error.message} ${outcome}`, error.hint)
-  }
+  if (error instanceof CommandFailure) return error.withOutcome(outcome)
   if (!(error instanceof Error && 'syscall' in error)) return error
   const text = `${file === '-' ? 'The pipe' : file} cannot be used: ${reasonOf(error)}. ${outcome}`
   return new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', printable(text))

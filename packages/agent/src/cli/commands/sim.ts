@@ -60,8 +60,6 @@ export const sim = command({
   },
 })
 
-export { simReplay } from './sim-replay.ts'
-
 export const simList = command({
   flags: commonFlags,
   examples: [

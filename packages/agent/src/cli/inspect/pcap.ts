@@ -3,8 +3,6 @@ import type { Channel } from './inspection.ts'
 import { readFrames } from './pcap-file.ts'
 import { readSegment, type Segment, type SkipReason } from './pcap-segment.ts'
 
-export { isCapture } from './pcap-file.ts'
-
 /** One UDP datagram, or all bytes that one side of a TCP connection sent. */
 export interface CapturedInput {
   readonly channel: Channel

@@ -12,21 +12,9 @@ const overloadedMs = 100
  * suspect healthy members, because their acks are still waiting unread in its socket.
  */
 export class EventLoopDelay implements Disposable {
-  private readonly now: () => number
-  private readonly timer: NodeJS.Timeout
+  private readonly timer = setInterval(() => this.tick(), everyMs).unref()
   private readonly ticks: number[] = []
-  private last: number
-
-  constructor(now: () => number = () => performance.now()) {
-    this.now = now
-    this.last = now()
-    this.timer = setInterval(() => this.tick(), everyMs)
-    this.timer.unref()
-  }
-
-  [Symbol.dispose](): void {
-    clearInterval(this.timer)
-  }
+  private last = performance.now()
 
   /**
    * The median timer delay of the last ten seconds, or undefined if it is low. The median ignores a
@@ -40,8 +28,12 @@ export class EventLoopDelay implements Disposable {
     return median >= overloadedMs ? Math.round(median) : undefined
   }
 
+  [Symbol.dispose](): void {
+    clearInterval(this.timer)
+  }
+
   private tick(): void {
-    const now = this.now()
+    const now = performance.now()
     this.ticks.push(now - this.last - everyMs)
     this.last = now
     if (this.ticks.length > maxTicks) this.ticks.shift()

@@ -32,7 +32,6 @@ export interface FailureTrackerOptions {
    * dropped because of `maxFailures`.
    */
   readonly onForgotten: (member: MemberJson) => void
-  readonly now?: () => number
 }
 
 /**
@@ -45,7 +44,6 @@ export interface FailureTrackerOptions {
  */
 export class FailureTracker implements Disposable {
   private readonly options: FailureTrackerOptions
-  private readonly now: () => number
   /**
    * The failed members by name, in the order in which they were recorded. At most `maxFailures` are
    * kept.
@@ -69,7 +67,6 @@ export class FailureTracker implements Disposable {
 
   constructor(options: FailureTrackerOptions) {
     this.options = options
-    this.now = options.now ?? Date.now
     for (const member of options.list.allMembers) {
       if (member.state === 'failed') this.add(member, member.since, undefined)
     }
@@ -100,7 +97,7 @@ export class FailureTracker implements Disposable {
   }
 
   get failed(): MemberJson[] {
-    const first = this.now() - this.options.forgetAfterMs
+    const first = Date.now() - this.options.forgetAfterMs
     for (const [name, { since }] of this.failures) if (since < first) this.forget(name)
     return [...this.failures.values()].map(failureJson)
   }
@@ -126,7 +123,7 @@ export class FailureTracker implements Disposable {
 
   dismiss(name: string): boolean {
     this.dismissed.delete(name)
-    this.dismissed.set(name, this.now())
+    this.dismissed.set(name, Date.now())
     if (this.dismissed.size > maxFailures) this.dismissed.delete(first(this.dismissed))
     return this.forget(name)
   }
@@ -215,7 +212,7 @@ export class FailureTracker implements Disposable {
   private readonly probed = (message: unknown): void => {
     const { member, to } = message as { readonly member: string; readonly to: string }
     if (member !== this.options.list.local.name) return
-    this.heard.set(to, this.now())
+    this.heard.set(to, Date.now())
     this.silent.clear()
   }
 }

@@ -18,21 +18,16 @@ interface Conflict extends Target {
 export class NameConflicts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'on'>
   private readonly portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose>
-  private readonly now: () => number
   /** The conflicts, by member name. At most `maxConflicts` are kept. */
   private readonly known = new Map<string, Conflict>()
 
   constructor(
-    list: Pick<AgentMemberlist, 'member' | 'on'>,
+    list: NameConflicts['list'],
     // An open port is proof enough that the process still runs.
-    portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose> = new PortProbe(() =>
-      Promise.resolve('answers'),
-    ),
-    now: () => number = Date.now,
+    portProbe: NameConflicts['portProbe'] = new PortProbe(() => Promise.resolve('answers')),
   ) {
     this.list = list
     this.portProbe = portProbe
-    this.now = now
     list.on('event', (event) => this.onEvent(event))
   }
 
@@ -50,7 +45,7 @@ export class NameConflicts implements Disposable {
   }
 
   report(): Report['namesakes'] {
-    const now = this.now()
+    const now = Date.now()
     for (const [name, { host, lastAt, port }] of this.known) {
       const member = this.list.member(name)
       // The conflict is over if the original member is gone and the second process has taken its
@@ -68,7 +63,7 @@ export class NameConflicts implements Disposable {
     const { host, name, port } = event.other
     const known = this.known.get(name)
     if (known === undefined && this.known.size >= maxConflicts) return
-    const now = this.now()
+    const now = Date.now()
     this.known.set(name, { name, host, port, since: known?.since ?? now, lastAt: now })
   }
 }

@@ -27,10 +27,8 @@ interface Parts {
   readonly store: Pick<KeyValueStore, 'stats'>
   readonly node: Pick<AgentNode, 'isLost' | 'localFailure'> | undefined
   readonly data: DataDirectory | undefined
-  readonly readiness: Pick<Readiness, 'reasons'>
+  readonly readiness: Pick<Readiness, 'firstCopy' | 'reasons'>
   readonly forgetFailedMs: number
-  /** Returns the members that went away during the first copy, with keys that no peer has. */
-  readonly lostSources: () => readonly string[]
 }
 
 /** Collects the problems of this agent. */
@@ -40,12 +38,12 @@ export class OwnProblems implements Disposable {
   readonly joinFailure: JoinFailure
   readonly warnings = new RecentWarnings()
   private readonly list: AgentMemberlist
-  private readonly lostSources: Parts['lostSources']
+  private readonly readiness: Parts['readiness']
   private readonly unreadiness: Unreadiness
   private readonly timer: NodeJS.Timeout
 
-  constructor({ list, store, node, data, readiness, forgetFailedMs, lostSources }: Parts) {
-    this.lostSources = lostSources
+  constructor({ list, store, node, data, readiness, forgetFailedMs }: Parts) {
+    this.readiness = readiness
     this.list = list
     this.absentMembers = new AbsentMembers(list, data, forgetFailedMs)
     this.blockedPorts = new BlockedPorts(list, node)
@@ -86,7 +84,7 @@ export class OwnProblems implements Disposable {
   }
 
   private copyProblems(): Problem[] {
-    const names = this.lostSources()
+    const names = this.readiness.firstCopy.lostSources
     if (names.length === 0) return []
     return [{ code: 'kv-copy-interrupted', text: lostSourceRemedy(names), isCertain: true }]
   }

@@ -13,26 +13,24 @@ const maxReported = 64
 /** Tracks the members that answer this agent only over TCP, because UDP does not get through. */
 export class TcpOnly {
   private readonly list: Pick<AgentMemberlist, 'members' | 'on'>
-  private readonly now: () => number
   /**
    * The times of the first and the latest warning about each address. `report` removes the entries
    * that have expired or belong to no member.
    */
   private readonly known = new Map<string, { readonly since: number; readonly lastAt: number }>()
 
-  constructor(list: Pick<AgentMemberlist, 'members' | 'on'>, now: () => number = Date.now) {
+  constructor(list: Pick<AgentMemberlist, 'members' | 'on'>) {
     this.list = list
-    this.now = now
     list.on('event', (event) => {
       if (event.type !== 'warning' || event.code !== 'udp-blocked') return
       const key = `${event.host} ${event.port}`
-      const lastAt = now()
+      const lastAt = Date.now()
       this.known.set(key, { since: this.known.get(key)?.since ?? lastAt, lastAt })
     })
   }
 
   report(): Report['tcpOnly'] {
-    const now = this.now()
+    const now = Date.now()
     const { members } = this.list
     const names = new Map(members.map(({ host, name, port }) => [`${host} ${port}`, name]))
     const longest = Math.max(warningLastsMs, perMemberMs * members.length)

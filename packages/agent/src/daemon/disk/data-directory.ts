@@ -31,7 +31,6 @@ const maxKnownMembers = 256
  * the same id. The owner therefore writes its id and, on Linux, its start time to `agent.started`.
  */
 export class DataDirectory {
-  readonly keyringPath: string
   readonly path: string
   readonly membersPath: string
   /**
@@ -80,7 +79,6 @@ export class DataDirectory {
   }
 
   constructor(path: string) {
-    this.keyringPath = keyringPathIn(path)
     this.path = path
     this.membersPath = membersPathIn(path)
     this.lockPath = pidPathIn(path)

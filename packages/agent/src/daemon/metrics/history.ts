@@ -23,15 +23,12 @@ const columnNames = historySchema.shape.columns.keyof().options
 export interface HistoryOptions {
   readonly list: AgentMemberlist
   readonly store: { stats(): Pick<KvStats, 'keys' | 'bytes'> }
-  /** Returns the current time in milliseconds since the epoch. */
-  readonly now?: () => number
 }
 
 /** Records this member's metrics once a second, and keeps the last 15 minutes. */
 export class MetricHistory implements Disposable {
   private readonly list: AgentMemberlist
   private readonly store: HistoryOptions['store']
-  private readonly now: () => number
   /** The recorded rows, oldest first. There are at most `maxRows`. */
   private rows: Row[] = []
   private readonly timer: NodeJS.Timeout
@@ -40,10 +37,9 @@ export class MetricHistory implements Disposable {
   private suspicions = 0
   private failures = 0
 
-  constructor({ list, store, now = Date.now }: HistoryOptions) {
+  constructor({ list, store }: HistoryOptions) {
     this.list = list
     this.store = store
-    this.now = now
     this.before = countersOf(list)
     list.on('event', ({ type }) => {
       if (type === 'suspect') this.suspicions++
@@ -55,7 +51,7 @@ export class MetricHistory implements Disposable {
   }
 
   sample(): void {
-    const time = this.now() / 1_000
+    const time = Date.now() / 1_000
     // If the clock was set back, discard the history, because its rows would now be in the future.
     if (time < this.newest) this.rows = []
     const { before } = this

@@ -9,8 +9,6 @@ import { startingKeys, writeKeyringFile } from '../disk/saved-keys.ts'
 import type { Log } from '../logging/log.ts'
 import { rateLimited } from '../logging/rate-limited.ts'
 
-export { readKeyringFile, writeKeyringFile } from '../disk/saved-keys.ts'
-
 /** Loads the gossip keys at startup. Later changes are saved, if the agent has a file for them. */
 export function openKeys(configuration: AgentConfiguration, log: Log): Keys {
   const { key: given, keySetting } = configuration
