@@ -31,22 +31,11 @@ export function checkPrefix(prefix: string): void {
  */
 export function valueBytes(value: Uint8Array | string): Uint8Array {
   const bytes = typeof value === 'string' ? Buffer.from(value) : value
-  checkValue(bytes)
-  return bytes
-}
-
-export function checkValue(value: Uint8Array): void {
-  if (!(value instanceof Uint8Array)) {
-    throw new KvError(
-      'ERR_KV_OPTION',
-      'A value is a string or a Uint8Array. Encode other data, for example with JSON.stringify.',
-    )
-  }
-  if (value.length <= kvLimits.valueBytes) return
+  if (bytes.length <= kvLimits.valueBytes) return bytes
   throw new KvError(
     'ERR_KV_TOO_LARGE',
-    `The value has ${value.length} bytes; the limit is ${kvLimits.valueBytes} (16 MiB).`,
-    { bytes: value.length, limit: kvLimits.valueBytes },
+    `The value has ${bytes.length} bytes; the limit is ${kvLimits.valueBytes} (16 MiB).`,
+    { bytes: bytes.length, limit: kvLimits.valueBytes },
   )
 }
 

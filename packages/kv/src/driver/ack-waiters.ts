@@ -1,7 +1,7 @@
+import type { Clock } from '@hearsay/memberlist/internal'
 import { onAbort } from '@hearsay/memberlist/internal'
 import { PendingMap } from '../replica/pending-map.ts'
 import type { Write } from '../replica/write.ts'
-import type { Clock } from './runtime.ts'
 
 type Outcome = 'enough' | 'timeout' | 'aborted' | 'closed'
 

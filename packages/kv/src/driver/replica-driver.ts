@@ -1,3 +1,4 @@
+import type { CancelTimer } from '@hearsay/memberlist/internal'
 import { KvError } from '../errors.ts'
 import type { ReplicaBatch } from '../replica/batches.ts'
 import type {
@@ -18,7 +19,7 @@ import type { Storage, StorageBatch } from '../storage/storage.ts'
 import { decodeFormat1Record } from '../wire/format-1.ts'
 import { decodeRecord } from '../wire/write.ts'
 import { migrate } from './migration.ts'
-import { type CancelTimer, type KvRuntime, systemRuntime } from './runtime.ts'
+import { type KvRuntime, systemRuntime } from './runtime.ts'
 import { type BatchSource, Saver } from './saver.ts'
 
 interface Listener {

@@ -1,17 +1,5 @@
 import { randomInt } from 'node:crypto'
-import { globalNow } from '@hearsay/memberlist/internal'
-
-export type CancelTimer = () => void
-
-export interface Clock {
-  /** Returns the monotonic time in milliseconds. */
-  now(): number
-  /** Returns the wall-clock time in milliseconds since the epoch. */
-  wallNow(): number
-  after(delayMs: number, task: () => void, keepsAlive?: boolean): CancelTimer
-  /** Runs the task at the end of this turn of the event loop. */
-  defer(task: () => void): void
-}
+import { type CancelTimer, type Clock, globalNow } from '@hearsay/memberlist/internal'
 
 /** The source of a store's time, timers and random numbers: the real machine, or a simulation. */
 export interface KvRuntime {

@@ -1,6 +1,7 @@
+import type { CancelTimer, Clock } from '@hearsay/memberlist/internal'
 import { KvError, lacksDescriptors } from '../errors.ts'
 import type { Storage, StorageBatch } from '../storage/storage.ts'
-import { type CancelTimer, type Clock, systemRuntime } from './runtime.ts'
+import { systemRuntime } from './runtime.ts'
 
 const RETRY_MS = 1_000
 /**

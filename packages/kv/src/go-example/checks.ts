@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { checkKey, checkValue } from '../checks.ts'
+import { checkKey } from '../checks.ts'
 import { KvError } from '../errors.ts'
 import type { WriteOptions } from '../store.ts'
 
@@ -13,10 +13,9 @@ export function checkExampleKey(key: string): void {
 /**
  * Checks that a value is valid UTF-8. The Go example's protocol sends values as JSON strings, and
  * Go would replace invalid bytes by U+FFFD.
- * @throws KvError ERR_KV_UNSUPPORTED, ERR_KV_TOO_LARGE
+ * @throws KvError ERR_KV_UNSUPPORTED
  */
 export function checkText(value: Uint8Array): void {
-  checkValue(value)
   try {
     new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(value)
   } catch (error) {

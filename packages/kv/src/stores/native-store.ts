@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Delegate, Memberlist, Optional } from '@hearsay/memberlist'
 import { calls } from '../calls.generated.ts'
-import { checkCondition, checkKey, checkPrefix, checkValue, checkWriteOptions } from '../checks.ts'
+import { checkCondition, checkKey, checkPrefix, checkWriteOptions, valueBytes } from '../checks.ts'
 import { AckWaiters } from '../driver/ack-waiters.ts'
 import { ReplicaDriver } from '../driver/replica-driver.ts'
 import { KvError } from '../errors.ts'
@@ -196,9 +196,9 @@ export class NativeStore extends BaseStore implements KvStore {
 
   putAll(entries: Iterable<BatchEntry>): Promise<BatchResult> {
     return this.writeAll(entries, ({ key, value, expiresAt }) => {
-      checkValue(value)
+      const bytes = valueBytes(value)
       const checked = this.checkWrite(key, { expiresAt })
-      this.replica.write(this.driver.instant(), key, value, checked)
+      this.replica.write(this.driver.instant(), key, bytes, checked)
     })
   }
 

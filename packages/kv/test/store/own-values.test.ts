@@ -1,3 +1,4 @@
+import { runInNewContext } from 'node:vm'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { openGoExampleStore, openNativeStore } from '../../src/index.ts'
 import { withoutCopies } from '../../src/internal.ts'
@@ -18,6 +19,12 @@ describe.each([
     const store = await opened()
     await store.put('key', text)
     store.get('key').value.fill(0)
+    expect(store.get('key').value.toString()).toBe(text)
+  })
+
+  test('may come from another realm', async () => {
+    const store = await opened()
+    await store.put('key', runInNewContext(`new Uint8Array(${bytes}).fill(0x78)`))
     expect(store.get('key').value.toString()).toBe(text)
   })
 

@@ -1,5 +1,5 @@
+import type { Clock } from '@hearsay/memberlist/internal'
 import { describe, expect, it } from 'vitest'
-import type { Clock } from '../../src/driver/runtime.ts'
 import { Saver } from '../../src/driver/saver.ts'
 import type { Storage } from '../../src/storage/storage.ts'
 
