@@ -29,7 +29,7 @@ export { shared } from './shell/join/shared.ts'
 export { widening } from './shell/join/widening.ts'
 export { defaultMemberEnvironment } from './shell/setup/environment.ts'
 export { closingOnFailure, DEFAULT_PORT } from './shell/setup/preparation.ts'
-export { endpointText } from './transport/address.ts'
+export { endpointText, isWildcardHost } from './transport/address.ts'
 export { advertiseHost, ownAddresses } from './transport/advertise.ts'
 export { listen } from './transport/bind.ts'
 export {

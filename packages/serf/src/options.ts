@@ -114,7 +114,8 @@ export function queryRequest(
 
 export function checkedTags(tags: Tags): Tags {
   const isObject = Object.prototype.toString.call(tags) === '[object Object]'
-  check(isObject && Object.values(tags).every(isText), 'tags', 'an object whose values are strings')
+  const hasTexts = isObject && Object.values(tags).every((value) => typeof value === 'string')
+  check(hasTexts, 'tags', 'an object whose values are strings')
   return tags
 }
 
@@ -147,8 +148,4 @@ function checkRange(name: string, value: number, min: number, max: number): void
     name,
     `a whole number from ${min} to ${max}`,
   )
-}
-
-function isText(value: unknown): boolean {
-  return typeof value === 'string'
 }

@@ -1,7 +1,6 @@
 import { connect, createServer } from 'node:net'
-import { shown, shownData } from '../arguments/secrets.ts'
 import { calls } from '../calls.generated.ts'
-import { MemberlistError } from '../errors.ts'
+import { badSetting } from '../config.ts'
 import { unmappedHost } from './address.ts'
 import { type Bound, bindSamePort, checkBindAddress, listen } from './bind.ts'
 import { createCounters, type TransportCounters } from './counters.ts'
@@ -149,11 +148,5 @@ export function streamSettings(options: UdpTcpOptions): StreamSettings {
 
 function checkPositive(name: string, value: number): void {
   if (Number.isSafeInteger(value) && value > 0) return
-  throw new MemberlistError(
-    'ERR_CONFIG',
-    `${name} is ${shown(value)}; it must be a whole number above 0.`,
-    {
-      data: { name, value: shownData(value), expected: 'a whole number above 0' },
-    },
-  )
+  throw badSetting(name, value, 'a whole number above 0')
 }

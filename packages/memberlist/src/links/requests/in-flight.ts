@@ -1,15 +1,11 @@
 import type { OutgoingContent } from '../content.ts'
-
-interface Entry {
-  readonly id: number
-  readonly body: OutgoingContent
-}
+import type { Numbered } from './codec.ts'
 
 /**
  * The requests in flight to one peer, by id. They are kept in an array, because a long-lived `Map`
  * that changes constantly keeps its removed entries alive until the next full garbage collection.
  */
-export class InFlight<Item extends Entry> {
+export class InFlight<Item extends Numbered<OutgoingContent>> {
   size = 0
   bytes = 0
   /** An item's index is its id modulo the length. At most half of the slots are used. */

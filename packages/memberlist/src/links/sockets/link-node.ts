@@ -132,6 +132,10 @@ export class LinkNode {
     this.clock = environment.clock
     this.secrets = new LinkSecrets(options.security)
     this.sockets = environment.sockets(this.secrets)
+    const warnOf = (peer: string, text: (host: string, port: number) => string): void => {
+      const { host = '', port = 0 } = this.addresses.get(peer) ?? {}
+      options.warn('links-blocked', text(host, port), host, port)
+    }
     this.links = new Links(
       {
         name: options.name,
@@ -151,24 +155,13 @@ export class LinkNode {
         wakeAfter: (delayMs) => this.wakeAfter(delayMs),
         flushSoon: () => void Promise.resolve().then(this.flush),
         unreachable: (peer) => {
-          const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
-          const text =
-            this.localFailure(peer) ?? this.incompatibility(peer) ?? blockedText(peer, host, port)
-          options.warn('links-blocked', text, host, port)
+          const cause = this.localFailure(peer) ?? this.incompatibility(peer)
+          warnOf(peer, (host, port) => cause ?? blockedText(peer, host, port))
         },
-        stalling: (peer) => {
-          const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
-          options.warn('links-blocked', stallingText(peer, host), host, port)
-        },
-        slow: (peer, kbitPerSecond) => {
-          const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
-          options.warn('links-blocked', slowText(peer, host, kbitPerSecond), host, port)
-        },
+        stalling: (peer) => warnOf(peer, (host) => stallingText(peer, host)),
+        slow: (peer, kbitPerSecond) => warnOf(peer, (host) => slowText(peer, host, kbitPerSecond)),
         crowded: () => options.warn('links-crowded', crowdedText()),
-        outdated: (peer) => {
-          const { host, port } = this.addresses.get(peer) ?? {}
-          options.warn('links-blocked', outdatedText(peer), host, port)
-        },
+        outdated: (peer) => warnOf(peer, () => outdatedText(peer)),
       },
     )
   }

@@ -2,9 +2,8 @@ import { withoutSecrets } from '../../arguments/secrets.ts'
 import type { CancelTimer, Clock } from '../../clock.ts'
 import { badSetting } from '../../config.ts'
 import { MemberlistError } from '../../errors.ts'
-import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
-import { mapBounded, resolveJoinAddress } from '../../transport/resolve.ts'
+import { resolveJoinAddress } from '../../transport/resolve.ts'
 import type { Resolver } from '../../transport/resolver.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import { widening } from './widening.ts'
@@ -170,20 +169,6 @@ function unanswered(target: JoinOutcome): JoinOutcome {
   return { ...target, error: new MemberlistError('ERR_TIMEOUT', text, { data: { host, port } }) }
 }
 
-/**
- * Resolves the addresses. Returns an outcome for each endpoint, and for each address that fails.
- */
-export async function resolveAll(
-  addresses: readonly string[],
-  addressOptions: AddressOptions,
-  signal: AbortSignal,
-): Promise<JoinOutcome[]> {
-  const found = await mapBounded(limits.joinConcurrency, addresses, (address) =>
-    resolveOne(addressOptions, address, signal),
-  )
-  return found.flat()
-}
-
 /** Resolves one address to an outcome per endpoint, or to a single outcome with the error. */
 export async function resolveOne(
   { resolver, defaultPort, requireNodeNames }: AddressOptions,
@@ -214,8 +199,7 @@ export function summaryOf({ outcomes }: JoinResult): string {
 }
 
 export function checkJoinAddresses(addresses: readonly string[]): void {
-  const usable = Array.isArray(addresses) && addresses.every((each) => typeof each === 'string')
-  if (!usable || addresses.length === 0) {
+  if (addresses.length === 0) {
     throw badSetting('addresses', addresses, 'a list of one or more addresses to join')
   }
 }

@@ -6,6 +6,7 @@ import { follow } from '../../signals.ts'
 import { endpointText, isWildcardHost } from '../../transport/address.ts'
 import { localHosts } from '../../transport/advertise.ts'
 import { abortedError } from '../../transport/errors.ts'
+import { mapBounded } from '../../transport/resolve.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import type { MemberlistNode, RejoinRequest } from '../node.ts'
 import {
@@ -15,7 +16,6 @@ import {
   type JoinResult,
   joinAll,
   joinFailed,
-  resolveAll,
   resolveOne,
   summaryOf,
   type Target,
@@ -23,7 +23,7 @@ import {
 import { type FormerMember, JoinRule } from './join-rule.ts'
 import { Seeds, WATCHERS } from './seeds.ts'
 import { shared } from './shared.ts'
-import { mapWidening, STALL_MS, widening } from './widening.ts'
+import { STALL_MS, widening } from './widening.ts'
 
 /** How long to wait for an address to answer. A closed port usually refuses at once. */
 const ANSWER_MS = 1_000
@@ -152,7 +152,8 @@ export class Joiner {
     addresses: readonly string[],
     signal: AbortSignal = this.closing.signal,
   ): Promise<JoinOutcome[]> {
-    const found = await resolveAll(addresses, this.addressOptions, signal)
+    const lookUp = (address: string) => resolveOne(this.addressOptions, address, signal)
+    const found = (await mapBounded(limits.joinConcurrency, addresses, lookUp)).flat()
     await this.chooseOwnAddress(found)
     return found
   }
@@ -210,6 +211,12 @@ export class Joiner {
       merges.push(exchange)
       return exchange
     }
+    const reconnect = (member: FormerMember): Promise<boolean> =>
+      rule
+        .allowsAddressOf(member, signal)
+        .then((isOurs) => isOurs && merge(member))
+        .catch(() => false)
+    const run = widening(node.clock)
     const addresses = seeds.joinAddresses()
     const attempts = Promise.all([
       this.attempt(addresses, {
@@ -221,12 +228,7 @@ export class Joiner {
             ? await this.joinOther(target.resolved, signal)
             : (await rule.allows(target, signal)) && (await merge(target.resolved)),
       }),
-      mapWidening(node.clock, [...doubted, ...seeds.departed()], (member) =>
-        rule
-          .allowsAddressOf(member, signal)
-          .then((isOurs) => isOurs && merge(member))
-          .catch(() => false),
-      ),
+      ...[...doubted, ...seeds.departed()].map((member) => run(() => reconnect(member))),
     ])
     await within(node.clock, answerMs, attempts, true)
     await within(node.clock, MERGE_MS, Promise.allSettled(merges), true)

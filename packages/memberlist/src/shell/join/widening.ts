@@ -41,13 +41,3 @@ export function widening(clock: Clock): Limiter {
       startMore()
     })
 }
-
-/** Runs an attempt for each item, with the growing concurrency limit of `widening`. */
-export function mapWidening<Item, Result>(
-  clock: Clock,
-  items: readonly Item[],
-  attempt: (item: Item) => Promise<Result>,
-): Promise<Result[]> {
-  const run = widening(clock)
-  return Promise.all(items.map((item) => run(() => attempt(item))))
-}

@@ -17,7 +17,6 @@ interface Turn {
 }
 
 export interface QueuedStream {
-  readonly queue: PeerQueue
   /** Resolves with true when the stream may start, or with false if the peer has stalled. */
   readonly turn: Promise<boolean>
   /**
@@ -75,7 +74,7 @@ export class PeerQueues {
     queue.waiting.add(own)
     advance(queue, clock.now())
     if (queue.waiting.has(own)) cancel = clock.after(stallMs, checkProgress)
-    return { queue, turn, end }
+    return { turn, end }
   }
 }
 
