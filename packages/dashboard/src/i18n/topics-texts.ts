@@ -4,7 +4,6 @@ export const topicsTexts = {
   viewTopics: ['Topics', '主题'],
   topicsTitle: ['Publishers and subscribers', '谁发布，谁订阅'],
   topicsLoading: ['Asking all members …', '正在询问所有成员……'],
-  topicsMissing: ['This agent is too old to list topics.', '此 Agent 版本较旧，没有主题信息。'],
   topicsNone: ['There are no publishers or subscribers yet.', '还没有发布者或订阅者。'],
   topicsIncomplete: ['Incomplete data from: {names}', '以下成员的信息不完整：{names}'],
   topic: ['Topic', '主题'],

@@ -3,7 +3,6 @@ import type { Texts } from './language.ts'
 export const workTexts = {
   viewWork: ['Work', '工作'],
   workSearch: ['Search by name', '按名称搜索'],
-  workMissing: ['This agent is too old to list work.', '此 Agent 版本较旧，无法列出工作。'],
   workSilent: [
     'No answer from {names}, so the work there is not listed.',
     '{names} 没有应答，列表中缺少其持有的内容。',

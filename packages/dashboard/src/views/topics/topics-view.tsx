@@ -1,10 +1,9 @@
 import { threeDigits } from '@hearsay/input/duration'
-import { ApiProblem } from '../../api/problem.ts'
 import type { Links, Owners } from '../../api/types.ts'
 import { namesText, t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
 import { formatBytes } from '../../logic/format.ts'
-import { Empty, Loading, Problem } from '../../parts/notice.tsx'
+import { Loading, Problem } from '../../parts/notice.tsx'
 import { PlainTable } from '../../parts/plain-table.tsx'
 import { usePolling } from '../../state/polling.ts'
 import { pollTopics, type TopicsRead, topicsRead } from '../../state/topics.ts'
@@ -21,9 +20,6 @@ const minShownBytes = 1_000
  */
 export function TopicsView() {
   const problem = usePolling(pollTopics)
-  if (problem.value instanceof ApiProblem && problem.value.status === 404) {
-    return <Empty title={t('topicsMissing')} />
-  }
   const { value: read } = topicsRead
   return (
     <div class="pane sections" tabindex={0}>

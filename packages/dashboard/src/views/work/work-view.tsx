@@ -1,10 +1,9 @@
 import type { ComponentChildren } from 'preact'
-import { ApiProblem } from '../../api/problem.ts'
 import type { HeldLease, JobRun, Overview } from '../../api/types.ts'
 import { namesText, t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import { lengthText } from '../../i18n/span.ts'
-import { Empty, Loading, Problem } from '../../parts/notice.tsx'
+import { Loading, Problem } from '../../parts/notice.tsx'
 import { PlainTable } from '../../parts/plain-table.tsx'
 import { SearchField } from '../../parts/search-field.tsx'
 import { usePolling } from '../../state/polling.ts'
@@ -19,9 +18,6 @@ const marks = { done: '✓', running: '…', failed: '✗', lost: '!', undecided
 /** The application's locks, singletons, jobs and objects. */
 export function WorkView() {
   const { value: problem } = usePolling(pollWork)
-  if (problem instanceof ApiProblem && problem.status === 404) {
-    return <Empty title={t('workMissing')} />
-  }
   return (
     <div class="pane sections work" tabindex={0}>
       <div class="toolbar">
