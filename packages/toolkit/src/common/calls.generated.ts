@@ -25,7 +25,7 @@ export const calls = /* @__PURE__ */ new Calls((text, name) => new HearsayError(
   'Cluster.stats': {},
   'Cluster.streams': { name: 'string', options: { is: 'object|undefined', fields: { keepMs: 'number' } } },
   'Cluster.topic': { name: 'string' },
-  'FastifyStore.with': { given: { is: 'object', fields: { name: 'string', exact: 'boolean', cluster: 'Promise|instance' } } },
+  'FastifyStore.with': { options: { is: 'object', fields: { name: 'string', exact: 'boolean', cluster: 'Promise|instance' } } },
   'HearsayModule.forRootAsync': { options: { is: 'object', fields: { imports: { is: 'array', each: 'Promise|instance' }, inject: { is: 'array', each: 'any' }, useFactory: 'function' } } },
   'Limiter.peek': { key: 'string' },
   'Limiter.reset': { key: 'string' },

@@ -63,18 +63,18 @@ export class FastifyStore {
   private readonly serving: Serving
 
   /** Returns a store class with these options, since the plugin calls the constructor itself. */
-  static with(given: FastifyStoreOptions): new (settings?: object) => FastifyStore {
+  static with(options: FastifyStoreOptions): new (settings?: object) => FastifyStore {
     checkHost('@fastify/rate-limit')
     calls.check('FastifyStore.with', arguments)
-    const { name, cluster, exact } = given
-    const options = {
+    const { name, cluster, exact } = options
+    const chosen = {
       cluster,
       exact,
       ...(name !== undefined && { name: `fastify:${JSON.stringify(name)}` }),
     }
     return class extends FastifyStore {
       constructor(settings?: object) {
-        super(settings, options)
+        super(settings, chosen)
       }
     }
   }
