@@ -117,7 +117,7 @@ test('an acknowledged write still reaches a peer when a newer write replaces it 
     round()
     one.save(at())
   }
-  const held = (member: Member) => member.replica.state.live('key', at().wallMs)?.plainValue
-  expect(held(one)).toEqual(text('acknowledged'))
-  expect(held(two)).toEqual(text('acknowledged'))
+  const held = (member: Member) => member.replica.state.live('key', at().wallMs)?.value
+  expect(held(one)).toEqual(Buffer.from('acknowledged'))
+  expect(held(two)).toEqual(Buffer.from('acknowledged'))
 })
