@@ -26,14 +26,20 @@ test.each([0, 1])(
 
 test.each([
   ['full', ({ stats }) => stats.refused.full++],
-  ['damaged', ({ completeness }) => completeness.damaged()],
+  [
+    'damaged',
+    ({ completeness, stats }) => {
+      stats.peersAhead = 1
+      completeness.damaged()
+    },
+  ],
 ])(
   'A store that lost keys because it was %s is considered incomplete until it has caught up with a peer',
   async (lack, lose) => {
     const agent = agentWith()
     lose(agent)
     expect(await agent.reason()).toBe(lack)
-    agent.stats.peers = 0
+    Object.assign(agent.stats, { peers: 0, peersAhead: 0 })
     vi.advanceTimersByTime(60_000)
     expect(await agent.reason()).toBe(lack)
     agent.stats.peers = 1
@@ -41,6 +47,12 @@ test.each([
     expect(await agent.reason()).toBeUndefined()
   },
 )
+
+test('A damaged store may export as soon as it has caught up, without waiting for the next check', async () => {
+  const { completeness, reason } = agentWith()
+  completeness.damaged()
+  expect(await reason()).toBeUndefined()
+})
 
 test('An export waits a limited time for a lagging store to catch up', async () => {
   const { reason, stats } = agentWith({ peersAhead: 1 })
