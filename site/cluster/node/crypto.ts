@@ -14,6 +14,7 @@ function unavailable(): never {
 export {
   unavailable as createCipheriv,
   unavailable as createDecipheriv,
+  unavailable as createHash,
   unavailable as createSecretKey,
   unavailable as timingSafeEqual,
 }
