@@ -197,7 +197,7 @@ const reasons: Readonly<Record<string, string>> = {
  * Whether the name can be a segment of a URL path. URL parsers remove `.` and `..`, and an empty
  * name leaves no segment, so the request would reach a different route.
  */
-export function fitsPath(name: string): boolean {
+function fitsPath(name: string): boolean {
   return !['', '.', '..'].includes(name)
 }
 

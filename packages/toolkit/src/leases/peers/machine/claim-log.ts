@@ -52,7 +52,7 @@ const SHARDS = 32
  * the sender's by the time in transit. An expiry that is later by up to this much does not count as
  * an extension of the claim.
  */
-export const TRAVEL_MS = 100
+const TRAVEL_MS = 100
 
 export function entryOf(now: number, record: ClaimRecord): ClaimEntry {
   const { key, until, holder, epoch, origin, sequence } = record
