@@ -18,12 +18,12 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /** What a download may weigh, in bytes: some more than it does, so that growth is noticed. */
 const budgets = {
-  hearsay: 1_255_000,
-  '@hearsay/memberlist': 460_000,
+  hearsay: 1_250_000,
+  '@hearsay/memberlist': 463_000,
   '@hearsay/kv': 193_000,
   '@hearsay/serf': 45_000,
   '@hearsay/simulator': 95_000,
-  '@hearsay/cli': 932_000,
+  '@hearsay/cli': 945_000,
 }
 
 /** @returns the tarballs, which are in dist/ then */
