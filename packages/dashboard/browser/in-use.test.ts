@@ -103,7 +103,10 @@ it('the Keys view fetches a selected value only once and shows it, even while th
 }, async () => {
   const page = await pages.open(`${far.url}/#/keys`)
   const reads: string[] = []
-  page.on('request', (request) => request.url().includes('key=') && reads.push(request.url()))
+  // The polls for a newer version get 304, without the value.
+  page.on('response', (response) => {
+    if (response.url().includes('key=') && response.status() !== 304) reads.push(response.url())
+  })
   await row(page, 'status/banner').waitFor()
   await Promise.all([importThousands(50, 100), row(page, 'status/banner').click()])
   expect(await valueOn(page).inputValue()).toBe('Closed on Monday')
