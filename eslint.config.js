@@ -230,7 +230,7 @@ export default tseslint.config(
     rules: {
       ...layer(
         '^node:(?!buffer$)',
-        '^@hearsay/(?!memberlist/wire$)',
+        '^@hearsay/(?!(memberlist/wire|input/duration)$)',
         '^\\.\\./(?!(errors|limits|settings|store)\\.ts$|replica/|wire/)',
       ),
       'no-restricted-syntax': ['error', ...asynchronous],
@@ -245,7 +245,7 @@ export default tseslint.config(
   {
     files: ['packages/serf/src/protocol/**/*.ts', 'packages/serf/src/wire/**/*.ts'],
     rules: {
-      ...layer('memberlist/', '^node:(?!buffer$)'),
+      ...layer('memberlist/(?!wire$)', '^node:(?!buffer$)'),
       'no-restricted-syntax': ['error', ...asynchronous],
       'no-restricted-globals': ['error', ...ambient],
     },

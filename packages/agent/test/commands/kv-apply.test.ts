@@ -82,12 +82,13 @@ async function agentWith(keys: Record<string, string> = {}) {
     )
   /** An address of the agent at which `onCall` sees each request first, and can drop it. */
   const through = async (onCall) => {
+    const pass = async (request, reply) => {
+      if ((await onCall(request)) === 'drop') request.socket.destroy()
+      else agent.answer(request, reply)
+    }
     const server = await HttpServer.listen(
       { host: '127.0.0.1', port: 0 },
-      async (request, reply) => {
-        if ((await onCall(request)) === 'drop') request.socket.destroy()
-        else agent.answer(request, reply)
-      },
+      (request, reply) => void pass(request, reply),
     )
     onTestFinished(() => server[Symbol.asyncDispose]())
     return fakeProcessIo({ environment: { HEARSAY_HTTP: `127.0.0.1:${server.bound.port}` } })

@@ -247,8 +247,8 @@ export abstract class BaseStore implements AsyncDisposable {
   protected abstract connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender>
 
   /** The Go example's protocol never waits for a member that went away. */
-  protected async forgetMember(_name: string): Promise<ForgetResult> {
-    return { wasKnown: false, notTold: [] }
+  protected forgetMember(_name: string): Promise<ForgetResult> {
+    return Promise.resolve({ wasKnown: false, notTold: [] })
   }
 
   /** Stops replicating and closes the storage. It runs after the last writes were handed over. */

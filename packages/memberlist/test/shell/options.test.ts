@@ -56,7 +56,7 @@ describe('validating settings in Memberlist.create', () => {
         const expected = rangeOf(definition)
         expect(error.code).toBe('ERR_CONFIG')
         expect(error.data).toEqual({ name, value, expected })
-        expect(error.message).toBe(`${name} is ${value}; it must be ${expected}.`)
+        expect(error.message).toBe(`${name} is ${String(value)}; it must be ${expected}.`)
       }
     },
   )

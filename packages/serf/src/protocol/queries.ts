@@ -1,5 +1,5 @@
 import { MemberlistError, textFromBytes } from '@hearsay/memberlist'
-import { asBuffer } from '@hearsay/memberlist/internal'
+import { asBuffer } from '@hearsay/memberlist/wire'
 import { serfLimits } from '../limits.ts'
 import {
   encodeMessage,

@@ -1,5 +1,5 @@
 import { textFromBytes } from '@hearsay/memberlist'
-import { ownBuffer } from '@hearsay/memberlist/internal'
+import { ownBuffer } from '@hearsay/memberlist/wire'
 import { asText, encode, fieldsOf, orUndefined } from './msgpack.ts'
 
 const TAGS = 0xff
