@@ -51,28 +51,34 @@ async function start({ name, ...options }: Candidate): Promise<Child[]> {
   return children
 }
 
-async function measure(children: Child[], kind: Load['kind']): Promise<string[]> {
+/** Returns the calls per second, and the CPU time of each in microseconds. */
+async function measure(children: Child[], kind: Load['kind']): Promise<number[]> {
   const count = Math.ceil(flags.calls / children.length)
   const calls = count * children.length
-  const [rates, costs]: number[][] = [[], []]
-  for (let turn = 0; turn <= flags.turns; turn++) {
-    progress(`${kind}s, turn ${turn} of ${flags.turns}`)
-    const [cpuAtStart, startedAt] = [await cpuOf(children), nowMs()]
-    await Promise.all(children.map((each) => each.call('load', { kind, count })))
-    rates.push((1_000 * calls) / (nowMs() - startedAt))
-    costs.push((1e6 * ((await cpuOf(children)) - cpuAtStart)) / calls)
-  }
-  return [rates, costs].map((series) => whole(median(series.slice(1))))
+  const [cpuAtStart, startedAt] = [await cpuOf(children), nowMs()]
+  await Promise.all(children.map((each) => each.call('load', { kind, count })))
+  const rate = (1_000 * calls) / (nowMs() - startedAt)
+  return [rate, (1e6 * ((await cpuOf(children)) - cpuAtStart)) / calls]
 }
 
-const rows: string[][] = []
-for (const candidate of candidates) {
-  await withCleanup(async () => {
-    const children = await start(candidate)
-    const claims = await measure(children, 'claim')
-    rows.push([candidate.name, ...claims, ...(await measure(children, 'lock'))])
-  })
-}
+const rows = candidates.map(({ name }) => [name])
+await withCleanup(async () => {
+  const clusters: Child[][] = []
+  for (const candidate of candidates) clusters.push(await start(candidate))
+  for (const kind of ['claim', 'lock'] as const) {
+    const results = clusters.map((): number[][] => [])
+    // The clusters take turns, so that a change in the machine's speed affects all of them.
+    for (let turn = 0; turn <= flags.turns; turn++) {
+      progress(`${kind}s, turn ${turn} of ${flags.turns}`)
+      for (const [at, children] of clusters.entries()) {
+        const result = await measure(children, kind)
+        if (turn > 0) results[at].push(result)
+      }
+    }
+    for (const [at, row] of rows.entries())
+      row.push(...[0, 1].map((figure) => whole(median(results[at].map((each) => each[figure])))))
+  }
+})
 report.plainTable(
   ['Options', 'Claims per second', 'CPU per claim, µs', 'Locks per second', 'CPU per lock, µs'],
   rows,
