@@ -12,7 +12,7 @@ export function copyBytes(bytes: Uint8Array, start = 0, end: number = bytes.leng
  * shows no other data, and keeping it holds no other memory.
  */
 export function ownBuffer(bytes: Uint8Array): Buffer {
-  const copy = Buffer.alloc(bytes.length)
+  const copy = Buffer.allocUnsafeSlow(bytes.length)
   copy.set(bytes)
   return copy
 }
