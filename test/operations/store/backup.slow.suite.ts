@@ -106,6 +106,8 @@ it('an agent on a copied data directory stays out of the cluster, also after it 
   await again.stop()
   const joined = await startAgent(['--data-dir', copied, '--join', a.gossip])
   await hasPeers(joined, 1)
+  // An empty export would not replace the file.
+  await put(a, 'other', 'value', 1)
   expect((await kv(joined, 'export', file)).exitCode).toBe(0)
 })
 
