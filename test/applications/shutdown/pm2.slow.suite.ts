@@ -1,7 +1,7 @@
-import { writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { installNpm, Process, temporaryFolder } from '../../support/index.ts'
+import { installNpm, Process, temporaryFolder, until } from '../../support/index.ts'
 import { program } from './neighbours.ts'
 
 it.each([
@@ -15,7 +15,10 @@ it.each([
   const env = { PM2_HOME: home, PM2_DISABLE_VERSION_CHECK: 'true', SETUP: '{"delayMs":2000}' }
   const command = (...words: string[]) => new Process([process.execPath, pm2, ...words], { env })
   const daemon = command('start', program, '--no-daemon', ...flags)
-  await daemon.printed('"port"')
+  // PM2's own output lacks the lines that the program prints before PM2 begins to stream them.
+  await daemon.printed('Continue to stream logs')
+  const log = join(home, 'logs/neighbours-out.log')
+  await until('the port', () => existsSync(log) && readFileSync(log, 'utf8').includes('"port"'))
   expect(await command('stop', 'all').ended).toBe(0)
   // PM2 closes its log files when the process exits, and can drop their last lines. Its own output
   // has all lines.
