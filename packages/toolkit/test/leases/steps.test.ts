@@ -1,6 +1,8 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { variants } from '../../../../test/support/variants.ts'
+import { LinkWindow } from '../../../memberlist/src/links/window.ts'
 import { Driver } from '../../src/leases/peers/driver.ts'
+import { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { deploy, deployWithCoordinator, untilAborted, winners } from './support.ts'
 
@@ -138,6 +140,33 @@ describe.each([
     end()
   })
 })
+
+it.each([5_500, 8_000])(
+  'a distant leader that works in steps of %i ms is replaced within 10 s, although claims fill its link',
+  { tags: 'simulation' },
+  async (stepMs) => {
+    // A distant link often keeps its small window during a block, and the claims fill that window.
+    const widen = vi.spyOn(LinkWindow.prototype, 'widen').mockReturnValue()
+    onTestFinished(() => widen.mockRestore())
+    await using world = new Deployment(1, 10)
+    const all = [await world.join(), await world.join()]
+    await world.advance(2_000)
+    // The follower has yet to copy this claim when the first step begins.
+    await world.during(winners([all[0]], 'own'))
+    await all[0].turn()
+    const end = workInSteps(all[0], stepMs)
+    await world.advance(100)
+    const since = world.now
+    const claims: Promise<number>[] = []
+    while (claims.length < 200) {
+      claims.push(winners([all[1]], `report ${claims.length}`))
+      await world.advance(5)
+    }
+    expect(await world.during(Promise.all(claims))).not.toContain(0)
+    expect(world.now - since).toBeLessThan(10_000)
+    end()
+  },
+)
 
 it('a leader whose event loop keeps blocking is replaced promptly, even if a follower had stalled long before', {
   tags: 'slow',
