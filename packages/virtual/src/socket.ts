@@ -41,6 +41,8 @@ export class VirtualSocket {
   readonly machine: SocketOwner
   peer: VirtualSocket = this
   isOpen = true
+  /** Whether a lost segment waits for its retransmission, which holds up all later writes. */
+  isRetrying = false
   private readonly world: NetworkWorld
   private readonly reader: SocketReader
   private handler: SocketHandler | undefined
@@ -55,7 +57,6 @@ export class VirtualSocket {
   private unreadBytes = 0
   private wasWindowFull = false
   private isSending = false
-  private isRetrying = false
   private isForgotten = false
 
   constructor(world: NetworkWorld, machine: SocketOwner, reader: SocketReader) {

@@ -233,6 +233,15 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['limiter', 'health'],
       episodes: [{ situation: 'two processes wake together', faults: [] }],
     },
+    // In about half of the seeds, the news of the takes arrives on another connection.
+    limitWhileRetransmitting: {
+      seeds: 12,
+      needing: [1, 12],
+      size: 4,
+      most: 4,
+      checkers: ['limiter', 'health'],
+      episodes: [{ situation: 'a process pauses after three suspensions', faults: [] }],
+    },
   }
   const samples = Object.values(usualExcuses)
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)

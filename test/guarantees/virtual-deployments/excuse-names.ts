@@ -67,6 +67,8 @@ export const EXCUSES = {
   limitWhileDivided:
     'more than twice the limit passes while the processes do not all see each other',
   limitOnWakingTogether: 'takes pass at processes that wake together, unaware of each other',
+  limitWhileRetransmitting:
+    'adapters count alone while TCP holds up the messages between them after a suspension',
   takeOfMovingKey: 'a take waits for two owners while processes start or end',
   reserveCountedAlone: 'a process allows a take by itself while the owner does not answer',
   reserveLostInCrash: 'a limit is exceeded after a process crashed with the count',

@@ -8,10 +8,13 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
+const BURST = /adapter let "burst at.*in \d+ times/
+
 it.each([
-  ['forget the counts that they saw', 'store', /let "used up at.*in again/],
-  ['ignore what others count alone', 'addLate', /adapter let "burst at.*in \d+ times/],
-])("the limiter's checker fails when processes %s", async (_name, method, violation) => {
+  ['forget the counts that they saw', 'store', 'one blocked thread', /let "used up at.*in again/],
+  ['ignore what others count alone', 'addLate', 'one blocked thread', BURST],
+  ['ignore what others count alone during a suspension', 'addLate', 'suspension', BURST],
+])("the limiter's checker fails when processes %s", async (_name, method, fault, violation) => {
   const plan = {
     ...drawPlan(1),
     size: 5,
@@ -19,7 +22,7 @@ it.each([
     minimum: 1,
     roundTripMs: 0,
     checkers: ['health', 'limiter'],
-    episodes: [{ faults: ['one blocked thread'] }],
+    episodes: [{ faults: [fault] }],
   }
   vi.spyOn(LastSeen.prototype, method).mockReturnValue()
   expect((await runSeed(1, plan)).violations).toEqual([expect.stringMatching(violation)])

@@ -22,6 +22,7 @@ export const situations: Readonly<Record<string, (fleet: Fleet) => Promise<void>
   'holder leaves during a long job': leaveDuringJob,
   'one of two stops beside a busy holder': stopBesideBusyHolder,
   'two processes wake together': wakeTogether,
+  'a process pauses after three suspensions': pauseAfterSuspensions,
 }
 
 /** The plan begins with one process, which therefore runs the singleton, and has a lease of 30 s. */
@@ -194,6 +195,31 @@ async function wakeTogether(fleet: Fleet): Promise<void> {
     await fleet.world.advance(TICK_MS - (fleet.now % TICK_MS) + 1)
   }
   await fleet.world.advance(until - fleet.now)
+}
+
+/**
+ * The plan has four processes. Three are suspended in turn, and each just misses one of TCP's
+ * retransmissions, which come after 0.2, 0.6, 1.4 and 3 s. So the connections between those three
+ * are still held up when the fourth pauses, and the limiter's checker starts takes at them.
+ */
+async function pauseAfterSuspensions(fleet: Fleet): Promise<void> {
+  const [owner, ...callers] = fleet.running
+  const stall = (victim: Replica, how: 'pause' | 'suspend', durationMs: number): Promise<void> => {
+    fleet.troubles.push({ kind: how, victims: [victim] })
+    fleet.noteStall(victim, how, durationMs)
+    victim.process[how](durationMs)
+    return fleet.world.advance(durationMs + 1)
+  }
+  fleet.isUnderLoad = false
+  for (const [index, durationMs] of [1_450, 650, 250].entries()) {
+    const victim = callers[index]
+    for (const { process } of callers.filter((each) => each !== victim)) {
+      process.node.requests.send(victim.process.name, '', new Uint8Array(0))
+    }
+    await stall(victim, 'suspend', durationMs)
+  }
+  fleet.isUnderLoad = true
+  await stall(owner, 'pause', 1_000)
 }
 
 /** The lock checker calls `lock` in every process that wakes. */

@@ -17,13 +17,40 @@ interface Client {
   readonly key: string
   readonly since: number
   readonly passed: Record<Kind, number>
+  /** The processes at which the adapter has let the client in, other than the key's owner. */
+  readonly callers: Set<Replica>
+  /** The part of `passed` that was let in while TCP held up the news from the earlier callers. */
+  readonly unheard: Record<Kind, number>
+}
+
+function adapterOwner({ process }: Replica, key: string): string | undefined {
+  return process.node.view.owner(wholeKey(`${RESERVED}rate-limit:bound`, key))
+}
+
+/** TCP backs off while a machine is suspended, so a connection can stay silent after it wakes. */
+function isHeldUp(one: Replica, other: Replica): boolean {
+  return [...one.process.machine.sockets].some(
+    ({ isRetrying, peer }) =>
+      peer.machine === other.process.machine && (isRetrying || peer.isRetrying),
+  )
+}
+
+/**
+ * An adapter does not divide its limit, so each process that counts alone without news of the others
+ * lets a whole limit through. `cluster.limiter` divides its limit, and has no such excuse.
+ */
+function noteUnheard({ key, callers, unheard }: Client, replica: Replica, count: number): void {
+  if (count === 0 || adapterOwner(replica, key) === replica.process.name) return
+  const isUnheard = callers.size > 0 && [...callers].every((each) => isHeldUp(each, replica))
+  if (isUnheard && !callers.has(replica)) unheard['an adapter'] += count
+  callers.add(replica)
 }
 
 /** If possible, a key that the adapter has counted by a process that stalls. */
 function keyOfStalled(awake: readonly Replica[], now: number): string {
   const keys = Array.from({ length: 20 }, (_, index) => `burst at ${Math.floor(now)} #${index}`)
   const isStalled = (key: string): boolean => {
-    const owner = awake[0].process.node.view.owner(wholeKey(`${RESERVED}rate-limit:bound`, key))
+    const owner = adapterOwner(awake[0], key)
     return awake.every(({ process }) => process.name !== owner)
   }
   return keys.find(isStalled) ?? keys[0]
@@ -58,7 +85,8 @@ export function limitBound(context: Context) {
   const burst = async (replica: Replica, kind: Kind): Promise<void> => {
     if (client === undefined) return
     const askedAt = fleet.now
-    const { key, since, passed } = client
+    const asking = client
+    const { key, since, passed, unheard } = asking
     const all = await Promise.all(Array.from({ length: LIMIT }, () => passes(replica, kind, key)))
     // Processes that wake together have had no time to hear of each other's takes.
     const wokeAt = replica.stall.until
@@ -69,10 +97,14 @@ export function limitBound(context: Context) {
       if (all.includes(true)) excuses.useOnce('limitOnWakingTogether', key)
       return
     }
-    passed[kind] += all.filter(Boolean).length
+    const count = all.filter(Boolean).length
+    passed[kind] += count
+    if (kind === 'an adapter') noteUnheard(asking, replica, count)
     noteDivision()
     if (passed[kind] <= 2 * LIMIT) return
     if (dividedAt >= since) excuses.useOnce('limitWhileDivided', key)
+    else if (passed[kind] - unheard[kind] <= 2 * LIMIT)
+      excuses.useOnce('limitWhileRetransmitting', key)
     else fail(`${kind} let "${key}" in ${passed[kind]} times, with a limit of ${LIMIT}`)
   }
 
@@ -98,7 +130,8 @@ export function limitBound(context: Context) {
       const awake = running.filter(({ stall }) => stall.until < now)
       if (awake.length === 0 || awake.length === running.length) return
       const passed = { 'cluster.limiter': 0, 'an adapter': 0 }
-      client = { key: keyOfStalled(awake, now), since: now, passed }
+      const key = keyOfStalled(awake, now)
+      client = { key, since: now, passed, callers: new Set(), unheard: { ...passed } }
       for (const each of awake) for (const kind of KINDS) burst(each, kind).catch(allowing(context))
     },
     /** One round of the load at this process. */
