@@ -64,6 +64,8 @@ export class Sides {
 
   constructor(fleet: Fleet) {
     this.fleet = fleet
+    // A new process can meet the others, and be cut off from them, between two regular ticks.
+    fleet.on('started', () => this.tick())
     fleet.on('ended', (replicas) => {
       for (const each of replicas) this.noteEnd(each)
     })
