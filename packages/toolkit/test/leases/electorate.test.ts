@@ -152,6 +152,27 @@ describe('the choice of acceptors', () => {
     expect(view.pass(500).choose().acceptors).toBe('a c d')
   })
 
+  it('adds no seat for a newcomer while a follower has not spoken', () => {
+    const view = new View('a b1').epoch('a b1').pass(5_000).meet('c').pass(500)
+    expect(view.choose().acceptors).toBe('a b1')
+    view.liveness.heard('b1')
+    expect(view.choose().acceptors).toBe('a b1 c')
+  })
+
+  it('seats only the first of two starts while that one has not spoken', () => {
+    const view = new View('a').epoch('a').pass(5_000).meet('b').pass(500).meet('c')
+    expect(view.choose().acceptors).toBe('a b')
+  })
+
+  it('lets no newcomer wait for a process that is out of reach', () => {
+    const view = new View('a b').epoch('a b').set('b', 'unreachable').pass(5_000).meet('c')
+    expect(view.choose().acceptors).toBe('a c')
+  })
+
+  it('lets no newcomer wait with an explicit `minimum`', () => {
+    expect(new View('a b', false).epoch('a b').meet('c').choose().acceptors).toBe('a b c')
+  })
+
   it('gives no new seat to a blocked process', () => {
     expect(new View('a b c').epoch('a b').set('c', 'stuck').choose().acceptors).toBe('a b')
   })

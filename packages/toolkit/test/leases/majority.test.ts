@@ -310,6 +310,36 @@ describe('the end of processes, with default options', () => {
     expect(await granting(world, healthy)).toEqual([true, true])
   })
 
+  it.each([
+    { workers: 1, upMs: 200 },
+    { workers: 1, upMs: 600 },
+    { workers: 2, upMs: 200 },
+    { workers: 2, upMs: 600 },
+    { workers: 2, upMs: 1_200 },
+  ])(
+    'does not stop two hosts if a third restarts faster than its ends are noticed: %o',
+    async ({ workers, upMs }) => {
+      const { world } = await deploy(0)
+      const startHost = async (host: string) => {
+        const started: VirtualProcess[] = []
+        while (started.length < workers) {
+          started.push(world.start({}, { host, sharesHost: true }))
+          await world.advance(50)
+        }
+        return started
+      }
+      const healthy = [...(await startHost('10.1.0.1')), ...(await startHost('10.1.0.2'))]
+      await world.advance(8_000)
+      for (let starts = 0; starts < 8; starts++) {
+        const looping = await startHost(`10.2.0.${starts + 1}`)
+        await world.advance(upMs)
+        for (const each of looping) each.powerOff()
+      }
+      await world.advance(25_000)
+      expect(await granting(world, healthy)).not.toContain(false)
+    },
+  )
+
   it.each([2, 3, 5])(
     'does not stop the new half of a deploy if %i old hosts are destroyed',
     { timeout: 120_000 },

@@ -106,7 +106,8 @@ describe('in a cluster that uses a coordinator, a new process that has no coordi
   }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     await hold(all[2])
-    const newcomer = await joinBeside(world, all[2], 2_000)
+    // The block outlasts the newcomer's start, which may wait for the holder to speak.
+    const newcomer = await joinBeside(world, all[2], 6_000)
     await world.advance(500)
     hearOldGoodbye(newcomer, all[2].name)
     expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)

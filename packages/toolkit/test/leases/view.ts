@@ -1,4 +1,5 @@
 import { chooseVoters } from '../../src/leases/peers/machine/choose.ts'
+import { NOTICE_MS } from '../../src/leases/peers/machine/liveness.ts'
 import { Machine } from '../../src/leases/peers/machine/machine.ts'
 
 export const split = (ids: string) => ids.split(' ').filter(Boolean)
@@ -59,7 +60,9 @@ export class View {
     this.epochs = this.machine.epochs
     this.liveness = this.machine.liveness
     this.electorate = this.machine.electorate
-    this.pass(0)
+    // The given processes were met so long ago that they are no newcomers.
+    this.time -= NOTICE_MS
+    this.pass(NOTICE_MS)
   }
 
   get side() {

@@ -1,5 +1,5 @@
 import { type Epoch, type History, majorityOf } from './epochs.ts'
-import type { Host, Peer } from './host.ts'
+import type { Host } from './host.ts'
 import type { LeaseTable } from './lease-table.ts'
 import type { PeerLiveness } from './liveness.ts'
 import type { Replication } from './replication.ts'
@@ -35,8 +35,8 @@ export class Followers {
    * yet.
    */
   private readonly uninstalled = new Map<string, number>()
-  /** When the leader last sent every follower a message that needs a reply. */
-  private calledAt: number
+  /** The leader has called the roll for every process that it had met by this time. */
+  private calledAt = Number.NEGATIVE_INFINITY
 
   constructor(host: Host, replication: Replication, { epoch, history, table, end }: EpochStart) {
     this.host = host
@@ -45,7 +45,6 @@ export class Followers {
     this.table = table
     this.replication = replication
     this.inherited = end
-    this.calledAt = host.now()
     for (const id of epoch.acceptors.slice(1)) this.install(id)
   }
 
@@ -71,16 +70,19 @@ export class Followers {
   }
 
   /**
-   * Makes the followers speak once the leader has met a new process, which displaces none of them
-   * until all have been heard. A follower replies to an offer even if it has the claims already.
+   * Makes the other processes speak once the leader has met a newcomer, which gets no seat until all
+   * have been heard. Every process replies to an offer of no claims, and copies nothing.
    */
   callRoll(liveness: PeerLiveness): void {
     const { host, calledAt } = this
-    const isNew = ({ id }: Peer): boolean => (liveness.find(id)?.metAt ?? calledAt) > calledAt
-    if (!host.keepsMajority || !host.peers().some(isNew)) return
-    this.calledAt = host.now()
-    for (const id of this.epoch.acceptors.slice(1))
-      host.send(id, { type: 'offer', end: this.inherited })
+    const unheard = new Set<string>()
+    for (const { id } of host.peers()) {
+      const { metAt = calledAt } = liveness.find(id) ?? {}
+      if (metAt <= calledAt) continue
+      this.calledAt = Math.max(this.calledAt, metAt)
+      for (const each of liveness.possiblePredecessorsOf(id)) unheard.add(each)
+    }
+    for (const id of unheard) host.send(id, { type: 'offer', end: 0 })
   }
 
   tick(): void {

@@ -285,6 +285,21 @@ export class PeerLiveness {
   }
 
   /**
+   * The processes that a newcomer may be the restart of. They seem to run, but have sent nothing
+   * since we met the newcomer. A link that is in use shows their end within `NOTICE_MS`.
+   */
+  possiblePredecessorsOf(newcomer: string): string[] {
+    const { host, records } = this
+    const since = records.get(newcomer)?.metAt ?? NEVER
+    if (!host.keepsMajority || host.now() >= since + NOTICE_MS) return []
+    return host.peers().flatMap(({ id }) => {
+      if (id === host.self || id === newcomer || host.statusOf(id) !== 'up') return []
+      const { metAt = since, heardAt = NEVER } = records.get(id) ?? {}
+      return metAt <= since && heardAt <= since ? id : []
+    })
+  }
+
+  /**
    * Whether we treat the process `id` as gone. A new epoch may then begin without it, even if no
    * majority of the acceptors remains (a recovery). A broken link alone is never enough (invariant
    * 1 of docs/internals/leases.md). Otherwise the processes at both ends of the link would each
