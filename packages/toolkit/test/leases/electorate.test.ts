@@ -1,5 +1,6 @@
 // Each clause of the rule for splits, as one process sees it. majority.test.ts runs whole clusters.
 import { describe, expect, it, vi } from 'vitest'
+import { Followers } from '../../src/leases/peers/machine/followers.ts'
 import { Leader } from '../../src/leases/peers/machine/leader.ts'
 import { LeaseTable } from '../../src/leases/peers/machine/lease-table.ts'
 import { isHistory, isSideReport } from '../../src/leases/peers/machine/validate.ts'
@@ -162,6 +163,20 @@ describe('the choice of acceptors', () => {
   it('seats only the first of two starts while that one has not spoken', () => {
     const view = new View('a').epoch('a').pass(5_000).meet('b').pass(500).meet('c')
     expect(view.choose().acceptors).toBe('a b')
+  })
+
+  it('seats neither of two starts that were met together until they have spoken', () => {
+    expect(new View('a').epoch('a').meet('b c').choose().acceptors).toBe('a')
+  })
+
+  it('does not count a message from the instant in which the newcomer was met', () => {
+    const view = new View('a b').epoch('a b')
+    view.liveness.heard('b')
+    expect(view.meet('c').choose().acceptors).toBe('a b')
+  })
+
+  it('keeps an acceptor that the leader has only just met', () => {
+    expect(new View('a b').meet('c').epoch('a b c').choose().acceptors).toBe('a b c')
   })
 
   it('lets no newcomer wait for a process that is out of reach', () => {
@@ -542,5 +557,32 @@ describe('beside 0.15', () => {
     const epoch = { number: 1, acceptors: ['a'], minimum: 1, lineage: 1 }
     expect(isSideReport(report)).toBe(true)
     expect(isHistory({ open: [epoch], current: 1, established: 1 })).toBe(true)
+  })
+})
+
+describe('the roll call', () => {
+  /** Begins to lead the current epoch. Returns a function that calls the roll. */
+  function lead({ host, machine, epochs, liveness }: View) {
+    const start = { epoch: epochs.current, history: epochs.history, table: new LeaseTable() }
+    const followers = new Followers(host, machine.replication, { ...start, end: 7 })
+    const send = vi.spyOn(host, 'send')
+    return () => {
+      send.mockClear()
+      followers.callRoll(liveness)
+      return send.mock.calls
+    }
+  }
+
+  it('covers a newcomer that was met before the epoch began, and offers no claims', () => {
+    const callRoll = lead(new View('a b').meet('c').pass(500).epoch('a b'))
+    expect(callRoll()).toEqual([['b', { type: 'offer', end: 0 }]])
+  })
+
+  it('is not repeated if the older of two newcomers was met last', () => {
+    const view = new View('a b').epoch('a b')
+    const callRoll = lead(view)
+    view.meet('d').pass(500).meet('c').listed.sort()
+    expect(callRoll().map(([to]) => to)).toEqual(['b', 'd'])
+    expect(callRoll()).toEqual([])
   })
 })
