@@ -82,3 +82,27 @@ describe.each([
     expect([runs.overlaps, runs.running.length, received]).toEqual([0, 1, 1_800])
   })
 })
+
+it.each([
+  ['a process joins', 4, 0, (world) => world.start()],
+  ['the leader leaves', 5, 1, (_, all) => all[0].cluster.leave()],
+  ['the leader crashes', 5, 1, (_, all) => all[0].crash()],
+])(
+  'a change of epoch costs no lease if %s while bulk data fills the line of the proposer',
+  async (_, size, proposer, change) => {
+    const { world, all } = await deployBehindLine(size, proposer, 2_000)
+    const signals: AbortSignal[] = []
+    const hold = (lease) => {
+      signals.push(lease.signal)
+      return untilAborted(lease)
+    }
+    for (const { cluster, name } of all.slice(1, 4)) cluster.lock(name, hold).catch(() => undefined)
+    await world.advance(4_000)
+    for (let index = 0; index < 1_000; index++)
+      void senders['map writes'](all[proposer].cluster, index)
+    await world.advance(200)
+    void change(world, all)
+    await world.advance(45_000)
+    expect(signals.map(({ aborted }) => aborted)).toEqual([false, false, false])
+  },
+)

@@ -31,17 +31,13 @@ const QUEUED_OFFER_MS = 1_000
 
 /**
  * The messages that must not wait behind bulk data: a late renewal costs a lease, a late claim skips
- * a job, and a late grant or release leaves a lock unused. The requests to a blocked leader can fill
- * its link for many blocks, so the `collect` and `pull` that replace it are `urgent` too.
- *
- * The vote tolerates any order, but the `unordered` messages keep theirs among each other, so a
- * cancellation follows its request.
+ * a job, and a late grant or release leaves a lock unused. The vote tolerates any order, but the
+ * `unordered` messages keep theirs among each other, so a cancellation follows its request.
  */
 const PRIORITIES: Partial<Record<Message['type'], Priority>> = {
   renew: 'urgent',
   renewed: 'urgent',
   news: 'urgent',
-  pull: 'urgent',
   claim: 'unordered',
   decision: 'unordered',
   full: 'unordered',
@@ -153,8 +149,10 @@ export class Mailbox {
 
   private priorityOf(member: string, message: Message): Priority {
     if (this.followsWrites(member, message)) return 'trailing'
-    // A repeated `collect` takes its turn, since repeats could crowd out renewals on a slow line.
-    if (message.type === 'collect' && message.isRetry !== true) return 'urgent'
+    // A blocked leader reads one window of its link between two blocks, and claims can fill many.
+    // A running acceptor must not be sealed early, since the `install` may wait behind bulk data.
+    const isForChange = message.type === 'collect' || message.type === 'pull'
+    if (isForChange && this.node.membership.isStuck(member)) return 'urgent'
     // Only an ordered message is sent in parts, between which the renewals can pass.
     if ('leases' in message && message.leases.length > PER_ENVELOPE) return 'ordered'
     return PRIORITIES[message.type] ?? 'ordered'
