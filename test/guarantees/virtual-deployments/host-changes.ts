@@ -187,7 +187,7 @@ async function restartDuringCut(fleet: Fleet): Promise<void> {
 async function killWorkers(fleet: Fleet): Promise<void> {
   const { draws, world, alive } = fleet
   const victims = draws.pick([drawSome(fleet, hostsOf(fleet)).flat(), alive.slice(1)])
-  if (victims.length === alive.length) return
+  if (victims.length === 0 || victims.length === alive.length) return
   if (draws.chance(0.4)) await stall(fleet, victims, 'pause', 12_000)
   fleet.kill(victims, 'crash')
   await world.advance(1_000)

@@ -101,7 +101,8 @@ export class Outages {
       if (this.areUnmet) this.sample()
     })
     fleet.on('started', (replica) => {
-      if (fleet.alive.some(isRefusing)) this.sample()
+      // The processes that the new one meets may all have ended before the next regular sample.
+      if (this.open !== undefined || fleet.alive.some(isRefusing)) this.sample()
       replica.cluster.on('fail', ({ member: { name } }) => {
         // An early verdict can come before the first sample of its outage.
         if (this.open === undefined) this.sample()
