@@ -310,6 +310,19 @@ describe('a side', () => {
     expect(pair().lose('b').pass(60_000).mayRecover).toBe(false)
   })
 
+  it('recovers 3 s after the end that lets it go on, by when it would know a successor', () => {
+    const view = pair().lose('b').pass(60_000)
+    view.liveness.seeEnd('b')
+    expect(view.pass(2_500).mayRecover).toBe(false)
+    expect(view.pass(500).mayRecover).toBe(true)
+  })
+
+  it('recovers at once after an end that it saw before it had stopped', () => {
+    const view = pair().lose('b').pass(1_000)
+    view.liveness.seeEnd('b')
+    expect(view.pass(0).mayRecover).toBe(true)
+  })
+
   it('recovers in a tie only when it has had the witness for as long as a lease can last', () => {
     const view = new View('a b').epoch('a b', 'c').lose('b').pass(60_000).meet('c')
     expect(view.pass(13_500).mayRecover).toBe(false)
