@@ -135,6 +135,18 @@ describe('cacheable', () => {
     expect((await other.getRaw('price')).expires ?? 'never').toBe('never')
   })
 
+  it("invalidates a value that never expires elsewhere, after the store's default time to live", async () => {
+    const [one, other] = [1, 2].map(() =>
+      inStep(new Cacheable({ tags: true, primary: new Keyv({ ttl: 60_000 }) })),
+    )
+    await one.set('price', 1, { ttl: Number.POSITIVE_INFINITY, tags: ['prices'] })
+    await expect.poll(() => other.tags.getTags('price')).toEqual(['prices'])
+    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 60_001)
+    onTestFinished(() => now.mockRestore())
+    await other.tags.invalidateTag('prices')
+    expect(await other.get('price')).toBeUndefined()
+  })
+
   it('replicates sets and deletes to every process with the same namespace', async () => {
     const [one, other, stranger] = [make('shop'), make('shop'), make('other')]
     await stranger.set('price', 9)

@@ -151,14 +151,16 @@ export class CacheSync {
     return true
   }
 
-  private write({ event, key, value, ttl, tags }: SyncMessage): void {
+  private write({ event, key, value, ttl: sentTtl, tags }: SyncMessage): void {
     const { cache, writing } = this
     const run = async (): Promise<void> => {
       // A message without a time to live means no expiry, but Keyv would apply its default.
       const never = cache.primary.ttl === undefined ? undefined : Number.POSITIVE_INFINITY
-      if (event === SET) await cache.primary.set(key, value, ttl ?? never)
+      const ttl = sentTtl ?? never
+      if (event === SET) await cache.primary.set(key, value, ttl)
       else if (event === DELETE) await cache.primary.delete(key)
       if (!this.hasOwnTags) return
+      // The tags must last as long as the value, or no invalidation would reach it.
       if (event === SET && tags)
         await cache.tags.setKeyTags(key, tags, ttl === undefined ? {} : { ttl })
       else await cache.tags.removeKey(key)
