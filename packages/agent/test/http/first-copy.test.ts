@@ -16,9 +16,11 @@ describe("During its initial copy of the cluster's keys, an agent", () => {
     return copy.isIncomplete ? 'incomplete' : 'complete'
   }
 
-  function started(search = {}, counters = {}) {
+  function started(search = {}, counters = {}, { evidence = {}, ...calls } = {}) {
     const store = new FakeStore()
     store.counters = counters
+    store.evidence = evidence
+    Object.assign(store.copy, calls)
     const copy = new FirstCopy(store, search)
     onTestFinished(() => copy[Symbol.dispose]())
     copy.begin(900)
@@ -95,6 +97,111 @@ describe("During its initial copy of the cluster's keys, an agent", () => {
     ['a full store', {}, { peers: 1, peersAhead: 1, full: true }, 'incomplete'],
   ])('does not delay requests in the case of %s', (_name, search, counters, state) => {
     expect(stateOf(started(search, counters).copy)).toBe(state)
+  })
+
+  test('keeps delaying reads after 0.9 s if its store is empty and its join is running', () => {
+    const { after, copy } = started({ isJoining: true })
+    after(1_000)
+    expect(copy.holds('read')).toBe(true)
+  })
+
+  test('serves reads at once if it has keys and no cluster to join', () => {
+    expect(started({}, { keys: 1 }).copy.holds('read')).toBe(false)
+  })
+
+  test('does not trust that a key is absent while it copies from a peer', () => {
+    expect(started({}, { peers: 1, peersAhead: 1 }).copy.holds('absence')).toBe(true)
+  })
+
+  test.each([
+    ['0.9 s if it is alone', {}, 900],
+    ['ten seconds if its join is still running', { isJoining: true }, 10_000],
+  ])('trusts that a key is absent after %s', (_name, search, ms) => {
+    const { after, copy } = started(search)
+    after(ms - 10)
+    expect(copy.holds('absence')).toBe(true)
+    after(10)
+    expect(copy.holds('absence')).toBe(false)
+  })
+
+  test('waits to be found if its store is empty, even if it has copied a peer that has just started', () => {
+    const { after } = started({}, { peers: 1 }, { evidence: { oldestEntryAgeMs: 0 } })
+    expect(after(20, { peers: 2, peersAhead: 1 })).toBe('awaited')
+  })
+
+  test('counts its data as complete once a peer has found it, although its join has failed', () => {
+    expect(stateOf(started({ isSeeking: true }, { peers: 1 }).copy)).toBe('complete')
+  })
+
+  test('counts its data as complete if it finds its cluster long after a failed join', () => {
+    const { after } = started({ isSeeking: true })
+    expect(after(60_000)).toBe('incomplete')
+    expect(after(250, { peers: 1 })).toBe('complete')
+  })
+
+  test('keeps checking requests while it is alone, since a member may still call', () => {
+    expect(started({}, { keys: 1 }).copy.isOver).toBe(false)
+  })
+
+  test('keeps marking its answers if it shuts down before it has the keys', () => {
+    const { copy } = started({}, { peers: 1, peersAhead: 1 })
+    copy[Symbol.dispose]()
+    expect(copy.isOver).toBe(false)
+  })
+
+  describe('whose source has gone with keys that have not arrived', () => {
+    function interrupted() {
+      const lost = ['source']
+      const forget = (name) => name === lost[0] && lost.pop() === name
+      return started({}, { peers: 1 }, { evidence: { lost }, forget }).copy
+    }
+
+    test('marks its data as incomplete', () => expect(stateOf(interrupted())).toBe('incomplete'))
+
+    test('names that source', () => expect(interrupted().lostSources).toEqual(['source']))
+
+    test('counts its data as complete once that source is dismissed', () => {
+      const copy = interrupted()
+      expect(copy.dismiss('source')).toBe(true)
+      expect(stateOf(copy)).toBe('complete')
+    })
+
+    test('reports that it was not waiting for another member that is dismissed', () => {
+      expect(interrupted().dismiss('other')).toBe(false)
+    })
+  })
+
+  test('reports that it was not waiting for a member that is dismissed after the copy', () => {
+    const { copy } = started({}, { peers: 1 }, { forget: () => true })
+    expect(copy.dismiss('source')).toBe(false)
+  })
+
+  describe('whose clock no other member has checked', () => {
+    const unchecked = { isClockChecked: (peers) => peers === 0 }
+
+    test('delays a write with a time to live for at most ten seconds', () => {
+      const { after, copy } = started({}, { peers: 1 }, unchecked)
+      after(9_990)
+      expect(copy.holds('expiry')).toBe(true)
+      after(10)
+      expect(copy.holds('expiry')).toBe(false)
+    })
+
+    test.each([
+      ['delays', { isJoining: true }, true],
+      ['does not delay', { isJoining: false }, false],
+    ])('%s a write with a time to live if it has no peer and %j', (_name, search, isHeld) => {
+      expect(started(search, {}, unchecked).copy.holds('expiry')).toBe(isHeld)
+    })
+
+    test('keeps checking requests after the copy, until its clock has been checked', () => {
+      let isChecked = false
+      const { after, copy } = started({}, { peers: 1 }, { isClockChecked: () => isChecked })
+      expect(copy.isOver).toBe(false)
+      isChecked = true
+      after(20)
+      expect(copy.isOver).toBe(true)
+    })
   })
 })
 
