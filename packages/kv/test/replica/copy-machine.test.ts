@@ -10,6 +10,44 @@ const evidence = (given = {}) => ({
   ...given,
 })
 
+it('A store is behind while a peer has writes that have not arrived', () => {
+  expect(new CopyMachine().answer(0, evidence({ ahead: ['peer'] })).lack).toBe('behind')
+})
+
+describe('The first copy', () => {
+  const old = { oldestEntryAgeMs: 400 }
+  const young = { oldestEntryAgeMs: 399 }
+  function isOverAfter(ms, given, isJoining = false) {
+    const machine = new CopyMachine()
+    const search = { searchMs: 400, isJoining }
+    machine.answer(0, evidence(given), search)
+    return isCopied(machine.answer(ms, evidence(given), search))
+  }
+
+  it('is over at once if the peers have an entry that is as old as the search time', () => {
+    expect(isOverAfter(0, old)).toBe(true)
+  })
+
+  it.each([
+    ['the peers have only younger entries', young],
+    ['the store has an old entry but no peer', { ...old, peers: [] }],
+  ])('lasts for the search time if %s', (_name, given) => {
+    expect(isOverAfter(399, given)).toBe(false)
+    expect(isOverAfter(400, given)).toBe(true)
+  })
+
+  it('outlasts the search time while a join is running', () => {
+    expect(isOverAfter(400, young, true)).toBe(false)
+  })
+
+  it.each([
+    ['a peer has yet to be copied', { awaited: ['peer'] }],
+    ['a source has gone with keys that have not arrived', { lost: ['source'] }],
+  ])('is not over while %s', (_name, given) => {
+    expect(isOverAfter(400, { ...old, ...given })).toBe(false)
+  })
+})
+
 describe('The loss of a source after a finished copy', () => {
   const search = { searchMs: 6_000 }
   const lost = evidence({ oldestEntryAgeMs: 60_020, lost: ['source'] })
