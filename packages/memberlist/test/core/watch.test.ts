@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { goRules } from '../../src/core/rules.ts'
 import { alive, dead } from './messages.ts'
 import { Ring } from './ring.ts'
@@ -97,6 +97,70 @@ describe('the crash watch, which keeps TCP connections open to notice crashes,',
     ring.kill(b)
     ring.world.run(2_000)
     expect(ring.dials).toEqual([])
+  })
+
+  it("closes the connection to a name's old address", () => {
+    const ring = new Ring()
+    const [a, b] = ring.start('ab', () => ({ trusting: true }))
+    b.pause(120_000)
+    ring.world.run(60_000)
+    a.hear([alive('b', { host: '10.0.0.99', incarnation: b.incarnation() + 60 })])
+    ring.world.run(100)
+    expect(ring.watchersOf(b)).toBe(0)
+  })
+
+  it('opens one connection to a slow newcomer, although the member list changes meanwhile', () => {
+    const ring = new Ring()
+    const [a] = ring.start('a')
+    ring.world.network.change({ delayMs: [150, 160] })
+    const b = ring.node('b')
+    b.join(a.address)
+    for (let step = 0; step < 40; step++) {
+      a.engine.updateMeta(ring.world.now, Buffer.from(`${step}`))
+      ring.world.run(50)
+    }
+    expect(ring.dialsTo(b)).toBe(1)
+  })
+
+  it('does not scan the member list again just because a renewal has succeeded', () => {
+    const ring = new Ring()
+    const [a] = ring.start('ab')
+    const setTimer = vi.spyOn(a, 'setTimer')
+    ring.world.run(200_000)
+    expect(setTimer.mock.calls.filter(([{ kind }]) => kind === 'choose-watched')).toHaveLength(1)
+  })
+
+  it('gives the near place of a member that declines to the next member', { tags: 'slow' }, () => {
+    const ring = new Ring()
+    ring.answers.set('m0', 'declined')
+    const nodes = ring.start(many(8))
+    ring.world.run(200_000)
+    const silent = nodes.flatMap((node) => ring.streamsTo(node).filter((each) => !each.keepAliveMs))
+    expect(silent).toHaveLength(8 * 5)
+  })
+
+  it('forgets that a member has declined, once that member has failed', () => {
+    const ring = new Ring()
+    ring.answers.set('m0', 'declined')
+    const [node] = ring.start(many(10))
+    // The first members were near watchers for as long as the cluster was small.
+    node.engine.updateMeta(ring.world.now, Buffer.from('new'))
+    ring.world.run(3_000)
+    node.pause(15_000)
+    ring.answers.clear()
+    ring.world.run(20_000)
+    expect(ring.watchersOf(node)).toBe(9)
+  })
+
+  it('sends only the three pings of its crash check if a renewal comes due meanwhile', () => {
+    const ring = new Ring()
+    const [a, b] = ring.start('ab', () => ({ recording: true }))
+    const [{ startedAt }] = ring.streamsTo(b)
+    ring.world.run(startedAt + 179_990 - ring.world.now)
+    a.said()
+    ring.kill(b)
+    ring.world.run(140)
+    expect(a.said().filter(({ type }) => type === 'ping')).toHaveLength(3)
   })
 
   it('reconnects without a pause if the member releases a stable connection', () => {
@@ -358,6 +422,35 @@ describe('crash detection', () => {
     },
   )
 
+  it('reports the crash of a member that has updated its metadata since its watch began', () => {
+    const ring = new Ring()
+    const [a, b] = ring.start('ab')
+    b.engine.updateMeta(ring.world.now, Buffer.from('new'))
+    ring.world.run(1_000)
+    ring.kill(b)
+    ring.world.run(200)
+    expect(a.state('b')).toBe('dead')
+  })
+
+  it('waits for a helper that answers only after the last round', () => {
+    const ring = new Ring()
+    const [a, b, c] = ring.start('abc')
+    c.pause(300)
+    ring.kill(b)
+    ring.world.run(1_000)
+    expect(a.told()).toContain('fail b by a')
+  })
+
+  it('runs its three rounds 50 ms apart, even on a slow network', () => {
+    const ring = new Ring()
+    ring.world.network.change({ delayMs: [150, 160] })
+    const [, b] = ring.start('ab')
+    ring.dials.length = 0
+    ring.kill(b)
+    ring.world.run(110)
+    expect(ring.dialsTo(b)).toBe(3)
+  })
+
   it('informs all 13 survivors within a second when 7 members with consecutive names crash', () => {
     const ring = new Ring()
     const others = ring.start('abcdefghijklmnopqrst')
@@ -494,6 +587,40 @@ describe("the report that a member's end was seen", () => {
     ring.kill(b)
     ring.world.run(2_000)
     expect(endsSeenBy(a)).toEqual(['b'])
+  })
+
+  it('comes for a frozen process that is killed just before its watch would be given up', () => {
+    const ring = new Ring()
+    const [a, b] = ring.start('ab')
+    b.pause(700_000)
+    ring.world.runUntil(() => a.state('b') === 'dead', 60_000)
+    ring.world.run(599_950)
+    ring.kill(b)
+    ring.world.run(2_000)
+    expect(endsSeenBy(a)).toEqual(['b'])
+  })
+
+  it('does not come for a failed member that answers late, while no helper answers', () => {
+    const ring = new Ring()
+    const [a, b, c] = ring.start('abc')
+    b.pause(15_300)
+    ring.world.run(15_000)
+    c.pause(1_000)
+    ring.closePort(b)
+    ring.world.run(900)
+    expect(endsSeenBy(a)).toEqual([])
+  })
+
+  it('does not come for a forgotten member whose ack is in flight on a slow network', () => {
+    const ring = new Ring()
+    ring.world.network.change({ delayMs: [150, 160] })
+    const [a, b] = ring.start('ab')
+    ring.world.partition([a], [b])
+    ring.world.run(60_000)
+    ring.world.heal()
+    ring.closePort(b)
+    ring.world.run(2_000)
+    expect(endsSeenBy(a)).toEqual([])
   })
 
   it('comes once for a process that was forgotten, returned, and is then killed', () => {
