@@ -35,7 +35,11 @@ const calls = [
   'Set',
   'Delete',
 ]
-const codesOfNode = ['ERR_HTTP_REQUEST_TIMEOUT', 'ERR_WORKER_OUT_OF_MEMORY']
+const codesOfNode = [
+  'ERR_HTTP_REQUEST_TIMEOUT',
+  'ERR_INVALID_ARG_VALUE',
+  'ERR_WORKER_OUT_OF_MEMORY',
+]
 const errorCodes = all(toolkit + memberlist + kv + serf + agent, /'(ERR_\w+)'/g)
 
 const expected: (readonly [page: string, what: string, names: string[]])[] = [

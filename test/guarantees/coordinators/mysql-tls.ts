@@ -14,6 +14,16 @@ import { network } from './replicas.ts'
 import { firstClaim, unique } from './support.ts'
 
 const SSL_REQUEST_BYTES = 36
+/** Both old releases give Node an IP address as the server name. Only 3.11.5 hides its TLS socket. */
+const DRIVER_VERSIONS = ['current', '3.15.2', '3.11.5']
+
+async function driverOf(version: string) {
+  const from =
+    version === 'current'
+      ? import.meta.url
+      : `${await installNpm(`mysql2-${version}`, `mysql2@${version}`)}/`
+  return () => Promise.resolve(createRequire(from)('mysql2') as unknown)
+}
 
 export function testTls(server: () => LocalMysql) {
   let folder: string
@@ -103,14 +113,18 @@ export function testTls(server: () => LocalMysql) {
     await expect(firstClaim(mysql(`${url}?ssl-mode=REQUIRED`))).rejects.toThrow('unavailable')
   })
 
-  it.each(['current', '3.11.5'])(
+  it.each(DRIVER_VERSIONS)(
+    'uses the TLS that a server at an IP address offers (mysql2 version: %s)',
+    async (version) => {
+      const url = await newUser('REQUIRE SSL')
+      expect(await firstClaim(mysqlCoordinator(url, {}, await driverOf(version)))).toBe(true)
+    },
+  )
+
+  it.each(DRIVER_VERSIONS)(
     "verifies the server's certificate when the URL's host is an IP address (mysql2 version: %s)",
     async (version) => {
-      const from =
-        version === 'current'
-          ? import.meta.url
-          : `${await installNpm('mysql2', `mysql2@${version}`)}/`
-      const driver = () => Promise.resolve(createRequire(from)('mysql2') as unknown)
+      const driver = await driverOf(version)
       const claim = (url: string) => firstClaim(mysqlCoordinator(url + verified, {}, driver))
       await certify(`IP:${network.gateway}`)
       expect(await claim(await newUser())).toBe(true)

@@ -3,7 +3,7 @@ import type { Connection, ConnectionOptions } from 'mysql2'
 import { wrongSettings } from '../database/errors.ts'
 import type { SqlConnection } from '../database/sql-database.ts'
 import { failureOf } from '../engine.ts'
-import { adjustTls, type Client } from './tls.ts'
+import { adjustTls, allowTlsToAddress, type Client } from './tls.ts'
 
 export interface Driver {
   createConnection(options: ConnectionOptions): Connection
@@ -60,6 +60,7 @@ export class MysqlConnection implements SqlConnection<string> {
     this.createClient = () => {
       try {
         const client = driver.createConnection({ ...options, ...OWN_OPTIONS }) as Client
+        allowTlsToAddress(client)
         // Ignore the error event, because login errors also reach the login's callback.
         return client.on('error', () => undefined)
       } catch (error) {

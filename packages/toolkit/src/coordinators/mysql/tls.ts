@@ -1,5 +1,5 @@
 // Adds two TLS features of MySQL's own client that mysql2 lacks: using TLS if the server offers it,
-// and verifying a certificate against an IP address. Both use the driver's internals.
+// and connecting securely to an IP address. Both use the driver's internals.
 
 import { isIP, type Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
@@ -34,6 +34,26 @@ export function adjustTls(client: Client, options: ConnectionOptions): (error: u
   const isVerified = typeof ssl === 'object' && ssl?.rejectUnauthorized !== false
   if (isVerified && ssl?.verifyIdentity && isIP(host) !== 0) verifyAddress(client, host)
   return (error) => error instanceof HiddenCertificateError
+}
+
+/**
+ * Lets mysql2 3.5.1 to 3.15.2 use TLS with an IP address. Those releases pass the address as the
+ * server name, which Node refuses before it touches the socket. We then start TLS without a name.
+ */
+export function allowTlsToAddress(client: Client): void {
+  const startTLS = client.startTLS.bind(client)
+  client.startTLS = (onSecure) => {
+    try {
+      startTLS(onSecure)
+    } catch (error) {
+      const { host = '' } = client.config
+      if (failureOf(error).code !== 'ERR_INVALID_ARG_VALUE' || isIP(host) === 0) throw error
+      // Without a server name, Node checks the certificate against the socket's `_host`.
+      Object.assign(client.stream, { _host: host })
+      delete client.config.host
+      startTLS(onSecure)
+    }
+  }
 }
 
 /**
