@@ -7,7 +7,10 @@ import { coordinatorAt } from './clients.ts'
 import { isPostgres, type Library } from './library-clients.ts'
 import { connect, never, patiently, unique } from './support.ts'
 
-const LEASE_MS = 2_000
+/** A busy machine can cost a holder so short a lease, so only tests that allow a loss use it. */
+const SHORT_LEASE_MS = 2_000
+/** The default. The database's clock ends a lease, so a `StallGroup` could not protect a short one. */
+const LEASE_MS = 8_000
 const FREEZES = 3
 
 interface Setting {
@@ -18,31 +21,48 @@ interface Setting {
   sql(url: string, text: string): Promise<Record<string, unknown>[]>
 }
 
+async function startHolder(library: Library, { folder, url, sql }: Setting, leaseMs: number) {
+  await sql(url, 'CREATE TABLE busy AS SELECT 0 AS writes')
+  await sql(url, 'CREATE TABLE tokens (id SERIAL, token BIGINT)')
+  const app = unique()
+  const { leases, discovery } = await connect(coordinatorAt(url, { leaseMs }), app)
+  const args = [JSON.stringify({ library, folder, url, app, leaseMs })]
+  const holder = await startProgram(new URL('library-holder.ts', import.meta.url), { args })
+  const tokens = async () =>
+    (await sql(url, 'SELECT token FROM tokens ORDER BY id')).map(({ token }) => Number(token))
+  return { holder, leases, discovery, tokens }
+}
+
 export function testFrozenHolders(names: Library[], setUp: () => Promise<Setting>) {
+  it.concurrent.each(names)(
+    'lets a healthy holder on %s stay idle in its transaction for longer than its lease',
+    async (library) => {
+      const { holder, tokens } = await startHolder(library, await setUp(), LEASE_MS)
+      await expect(holder.call('fencePool')).rejects.toThrow('needs an open transaction')
+      await holder.call('writeAfter', 2.5 * LEASE_MS)
+      expect(await tokens()).toHaveLength(1)
+    },
+  )
+
   it.concurrent.each(names)(
     'lets no frozen holder on %s block rows or write late',
     async (library) => {
-      const { folder, url, sql } = await setUp()
-      await sql(url, 'CREATE TABLE busy AS SELECT 0 AS writes')
-      await sql(url, 'CREATE TABLE tokens (id SERIAL, token BIGINT)')
-      const app = unique()
-      const { leases, discovery } = await connect(coordinatorAt(url, { leaseMs: LEASE_MS }), app)
-      const args = [JSON.stringify({ library, folder, url, app, leaseMs: LEASE_MS })]
-      const holder = await startProgram(new URL('library-holder.ts', import.meta.url), { args })
-      const tokens = async () =>
-        (await sql(url, 'SELECT token FROM tokens ORDER BY id')).map(({ token }) => Number(token))
+      const setting = await setUp()
+      const { url, sql } = setting
+      const { holder, leases, discovery, tokens } = await startHolder(
+        library,
+        setting,
+        SHORT_LEASE_MS,
+      )
       const writesGoOn = async () => {
         const { length } = await tokens()
         await vi.waitUntil(async () => (await tokens()).length > length + 1, patiently)
       }
 
-      await expect(holder.call('fencePool')).rejects.toThrow('needs an open transaction')
-      await holder.call('writeAfter', 2.5 * LEASE_MS)
-      expect(await tokens()).toHaveLength(1)
-
+      await holder.call('keepWriting')
+      await writesGoOn()
       const [row] = await sql(url, "SELECT name FROM hearsay_leases WHERE name LIKE '%lock'")
       const name = String(row.name)
-      await holder.call('keepWriting')
       const delays = await fc.sample(fc.nat(100), { seed: library.length, numRuns: FREEZES })
       for (const delayMs of delays) {
         await writesGoOn()
