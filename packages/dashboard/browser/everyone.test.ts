@@ -63,9 +63,14 @@ describe.each(['light', 'dark'] as const)('the dashboard in the %s theme', (colo
     } finally {
       victim?.signal('SIGCONT')
     }
+    const holders = () => page.locator('.held .has').count()
+    await expect.poll(holders).toBe(5)
+    const version = () => page.locator('.facts dd.code').innerText()
+    const before = await version()
     await page.getByLabel('Value', { exact: true }).fill('limit=1000')
     await page.getByRole('button', { name: 'Save' }).click()
-    await expect.poll(() => page.locator('.held .has').count()).toBe(5)
+    await expect.poll(version).not.toBe(before)
+    await expect.poll(holders).toBe(5)
     if (colorScheme === 'dark') await screenshot(page, 'keys-dark', /^Half of them had it after/)
     await visit(page, 'members')
     await expect.poll(() => page.locator('.toggles').innerText()).toMatch(/alive\s+6/)

@@ -37,7 +37,7 @@ interface PendingWrite {
 export class WriteConfirmations {
   private readonly core: ReplicaCore
   private readonly hasDisk: boolean
-  /** The pending writes by digest, oldest first. */
+  /** The pending writes by digest. */
   private readonly open = new PendingMap<number, PendingWrite>()
   private readonly spreads = new Map<string, PendingWrite>()
 
@@ -136,7 +136,21 @@ export class WriteConfirmations {
       }
       if (!pending.isTraced) continue
       effects.emit({ type: 'spread', spread: spreadOf(pending) })
-      if (pending.holders.length >= peers.all.length) this.open.delete(digest)
+      // The count alone proves nothing, because a holder may have gone since it confirmed.
+      if (pending.holders.length < peers.all.length) continue
+      if (peers.all.every((each) => hasConfirmed(pending, each))) this.open.delete(digest)
+    }
+  }
+
+  /**
+   * Resumes the recent traces that a new peer has not confirmed. A member that returns gets those
+   * writes by a comparison, which confirms nothing, so the traces would never list that member.
+   */
+  peerAdded(peer: ReplicaPeer): void {
+    for (const pending of this.spreads.values()) {
+      const isRecent = this.core.at.now - pending.startedAt <= kvLimits.askMs
+      if (!isRecent || this.isFull || this.isAsked(pending.write)) continue
+      if (!hasConfirmed(pending, peer)) this.open.set(pending.write.digest, pending)
     }
   }
 

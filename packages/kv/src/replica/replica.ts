@@ -150,6 +150,7 @@ export class Replica {
     peer.activeAt = at.now
     this.peers.add(peer)
     this.statuses.ask(peer)
+    this.confirmations.peerAdded(peer)
   }
 
   memberDown(at: Instant, name: string): void {

@@ -419,6 +419,40 @@ describe('Acknowledgements of a write', () => {
     expect(spreads[spreads.length - 1].members).toHaveLength(14)
     expect(held.key).toBe('k')
   })
+
+  it.each([
+    [1_000, ['n1', 'n2']],
+    [kvLimits.askMs + 1_000, ['n1']],
+  ])(
+    'of a traced write, if n2 was down and returns after %i ms, arrive from %j',
+    (downMs, names) => {
+      const { world, nodes } = cluster(3)
+      const [writer] = nodes
+      writer.replica.memberDown(writer.instant, 'n2')
+      world.partition((index) => (index === 2 ? 1 : 0))
+      writer.replica.write(writer.instant, 'k', text('v'), { ...options, isTraced: true })
+      world.run(downMs)
+      world.heal()
+      writer.replica.memberUp(writer.instant, 'n2')
+      world.run(5_000)
+      expect(nodes[2].read('k')).toBe('v')
+      expect(acked(writer)).toEqual(names)
+    },
+  )
+
+  it('of a traced write arrive from the last member, even if an earlier one has gone since', () => {
+    const { world, nodes } = cluster(4)
+    const [writer] = nodes
+    world.partition((index) => (index <= 1 ? 0 : 1))
+    writer.replica.write(writer.instant, 'k', text('v'), { ...options, isTraced: true })
+    world.run(500)
+    writer.replica.memberDown(writer.instant, 'n1')
+    world.partition((index) => index % 2)
+    world.run(5_000)
+    world.heal()
+    world.run(10_000)
+    expect(acked(writer)).toEqual(['n1', 'n2', 'n3'])
+  })
 })
 
 describe('Restoring a data directory from a backup', () => {
