@@ -121,7 +121,15 @@ export function testTls(server: () => LocalMysql) {
     },
   )
 
-  it.each(DRIVER_VERSIONS)(
+  it('asks for a newer mysql2 if 3.11.5 would have to verify an IP address', async () => {
+    await certify('DNS:localhost')
+    const coordinator = mysqlCoordinator((await newUser()) + verified, {}, await driverOf('3.11.5'))
+    await expect(firstClaim(coordinator)).rejects.toThrow(
+      /^MySQL cannot be used with these settings: verifying .* needs mysql2 3.15.3/,
+    )
+  })
+
+  it.each(['current', '3.15.2'])(
     "verifies the server's certificate when the URL's host is an IP address (mysql2 version: %s)",
     async (version) => {
       const driver = await driverOf(version)

@@ -6,6 +6,7 @@ import { TLSSocket } from 'node:tls'
 import { isLoopback } from '@hearsay/input'
 import { checkServerIdentity } from '@hearsay/memberlist/internal'
 import type { Connection, ConnectionOptions } from 'mysql2'
+import { wrongSettings } from '../database/errors.ts'
 import { failureOf } from '../engine.ts'
 
 export type Client = Connection & {
@@ -15,6 +16,7 @@ export type Client = Connection & {
 }
 
 const CLIENT_SSL = 0x800
+const TOO_OLD = 'verifying a certificate against an IP address needs mysql2 3.15.3 or later'
 
 class HiddenCertificateError extends Error {}
 
@@ -46,10 +48,10 @@ export function allowTlsToAddress(client: Client): void {
     try {
       startTLS(onSecure)
     } catch (error) {
-      const { host = '' } = client.config
+      const { host = '', ssl } = client.config
       if (failureOf(error).code !== 'ERR_INVALID_ARG_VALUE' || isIP(host) === 0) throw error
-      // Without a server name, Node checks the certificate against the socket's `_host`.
-      Object.assign(client.stream, { _host: host })
+      // Without a server name, the driver would check the certificate against "localhost".
+      if (typeof ssl === 'object' && ssl.verifyIdentity) throw wrongSettings('MySQL', TOO_OLD)
       delete client.config.host
       startTLS(onSecure)
     }
@@ -90,8 +92,7 @@ function verifyAddress(client: Client, address: string): void {
   const check = (): Error | undefined => {
     const { stream } = client
     // Some releases of mysql2 do not expose their TLS socket, so we cannot read the certificate.
-    // Those releases verify an IP address correctly themselves, so this error makes the caller log
-    // in again without our check.
+    // This error makes the caller log in again, and leave the check to the driver.
     if (!(stream instanceof TLSSocket)) return new HiddenCertificateError()
     const certificate = stream.getPeerCertificate()
     if (isLoopback(address) && !checkServerIdentity('localhost', certificate)) return undefined
