@@ -21,6 +21,7 @@ const published = [
   'objects',
   'growth',
   'crash',
+  'watches',
   'news',
   'burst',
   'wan',

@@ -39,6 +39,7 @@ const operations = {
     stateBytes,
     witness,
     host,
+    crashWatch = true,
   }) {
     const state = stateBytes && randomBytes(stateBytes)
     for (let index = 0; index < count; index++) {
@@ -49,6 +50,7 @@ const operations = {
         ...(key && { secretKey: Buffer.from(key, 'base64') }),
         ...(state && { delegate: { localState: () => state, mergeRemoteState: () => undefined } }),
         enableCompression: compression === true,
+        crashWatch,
         name: name ?? `member-${`${index}`.padStart(4, '0')}`,
         bind: { host: host ?? '127.0.0.1', port: 0 },
       })
