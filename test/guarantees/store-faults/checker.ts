@@ -50,6 +50,8 @@ export const EXCUSES = {
   'earlier value':
     'a deleted value beats an earlier one, from a member that never saw it or had a slow clock',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
+  'late fetch':
+    'a source fetches a key after a peer has copied it, and then goes away with the last copy',
   'many origins':
     'a full history has forgotten a deletion, or has counted a forgotten write as missed',
 } as const
@@ -369,6 +371,11 @@ export class Checker {
     this.violations.push({ kind, text })
   }
 
+  excuse(member: Member, excuse: Excuse): void {
+    member.log(`is EXCUSED: ${excuse}`)
+    this.excuses.add(excuse)
+  }
+
   private get now(): number {
     return this.world.scheduler.workedMs
   }
@@ -628,11 +635,6 @@ export class Checker {
 
   private reportAt(member: Member, kind: Violation['kind'], text: string): void {
     this.report(kind, `${member.name} ${text}`)
-  }
-
-  private excuse(member: Member, excuse: Excuse): void {
-    member.log(`is EXCUSED: ${excuse}`)
-    this.excuses.add(excuse)
   }
 }
 

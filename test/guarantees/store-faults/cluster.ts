@@ -27,7 +27,7 @@ export class Cluster {
     this.conditions = new ConditionChecker(this.members, (kind, text) =>
       this.checker.report(kind, text),
     )
-    this.copies = new FirstCopies(this.members, (text) => this.checker.report('early', text))
+    this.copies = new FirstCopies(this.members, this.checker)
     this.network = new Network(world, this.members, this.checker)
   }
 

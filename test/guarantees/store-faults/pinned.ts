@@ -98,9 +98,9 @@ export const GUARDED: Readonly<Record<string, Plan>> = {
   ], { faults: ['lost-entries'], seed: 3 }),
 }
 
-/** An excuse stays in the checker only while a plan needs it. */
+/** An excuse stays in the checker only while a plan needs it, here or by its seed in search.test.ts. */
 // biome-ignore format: a line for each phase of a plan
-export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
+export const EXCUSED: Readonly<Record<Exclude<Excuse, 'late fetch'>, Plan>> = {
   'own clock': plan([
     stop(a), clock(a, 3 * HOUR_MS), start(a), put(b, 'k0', 2_000), wait(),
     clock(a, -3 * HOUR_MS), remove(a),

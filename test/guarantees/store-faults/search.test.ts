@@ -99,6 +99,7 @@ it('two new members do not take their copies for complete if the source died in 
 it.for([
   ['refused deletion', 208_211_897, false],
   ['second hand', 20_821_244, true],
+  ['late fetch', 208_205_494, false],
 ] as const)(
   'the checker reports only the known limitation "%s" for the seed that found it',
   async ([excuse, seed, hasSlowLines]) => {
