@@ -400,6 +400,7 @@ describe('the end of processes, with default options', () => {
         world.during(survivor.node.requests.request(survivor.name, FORGET, name))
       expect(await forget('somebody else')).toBe(false)
       expect(await forget(dead.name)).toBe(true)
+      await world.advance(1_000)
       expect(await granting(world, [survivor])).toEqual([true])
     })
   })
