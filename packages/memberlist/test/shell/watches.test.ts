@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { Memberlist, type MemberlistOptions, UdpTcpTransport } from '../../src/index.ts'
 import { limits } from '../../src/limits.ts'
@@ -69,6 +70,7 @@ describe('a connection that watches a member for crashes', () => {
     ['closed', (socket: Socket) => socket.destroy()],
     ['ended', (socket: Socket) => socket.resetAndDestroy()],
   ])('tells an orderly close from a reset, and reports %s', async (expected, end) => {
+    if (expected === 'ended') needs('TCP resets')
     const { other, next } = await pair()
     const report = next()
     for (const stream of other.list['node']['watches']['inbound']) end(stream.socket)
