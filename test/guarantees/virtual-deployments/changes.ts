@@ -162,7 +162,8 @@ async function crashBesideFirewall(fleet: Fleet): Promise<void> {
     await world.advance(draws.pick([300, 3_000]))
     fleet.start(victim)
     const caller = draws.pick(others.filter((each) => each !== victim))
-    const withinMs = QUORUM_MS + plan.dnsLagMs
+    // A recovery waits until the leases of the silent process have run out.
+    const withinMs = QUORUM_MS + plan.dnsLagMs + fleet.extraLeaseMs
     if (episode.faults.length === 0) fleet.emit('quorum', caller, withinMs)
     await world.advance(withinMs)
   }
