@@ -287,7 +287,9 @@ export class SimulatedMember implements Effects {
 
   // The following methods implement `Effects`: they do the I/O that the engine asks for.
 
-  sendPacket(bytes: Uint8Array, host: string, _port: number): boolean {
+  sendPacket(bytes: Uint8Array, host: string, port: number): boolean {
+    // A corrupted alive message can name another port, on which nothing listens.
+    if (port !== PORT) return true
     if (!this.isPaused) return this.world.send(this, bytes, host)
     const copy = bytes.slice()
     this.backlog.sends.push(() => this.world.send(this, copy, host))
