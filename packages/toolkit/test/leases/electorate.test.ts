@@ -169,10 +169,10 @@ describe('the choice of acceptors', () => {
     expect(new View('a').epoch('a').meet('b c').choose().acceptors).toBe('a')
   })
 
-  it('does not count a message from the instant in which the newcomer was met', () => {
-    const view = new View('a b').epoch('a b')
+  it('counts a message from the instant in which the newcomer was met', () => {
+    const view = new View('a b').epoch('a b').meet('c')
     view.liveness.heard('b')
-    expect(view.meet('c').choose().acceptors).toBe('a b')
+    expect(view.choose().acceptors).toBe('a b c')
   })
 
   it('keeps an acceptor that the leader has only just met', () => {

@@ -295,7 +295,7 @@ export class PeerLiveness {
     return host.peers().flatMap(({ id }) => {
       if (id === host.self || id === newcomer || host.statusOf(id) !== 'up') return []
       const { metAt = since, heardAt = NEVER } = records.get(id) ?? {}
-      return metAt <= since && heardAt <= since ? id : []
+      return metAt <= since && heardAt < since ? id : []
     })
   }
 
