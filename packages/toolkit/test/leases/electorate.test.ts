@@ -188,6 +188,22 @@ describe('the choice of acceptors', () => {
     expect(new View('a b', false).epoch('a b').meet('c').choose().acceptors).toBe('a b c')
   })
 
+  it('lets a process that was silent displace an acceptor only 10 s later', () => {
+    const view = new View('a b c d').epoch('a b c', 'd').set('d', 'unreachable').set('d', 'up')
+    expect(view.pass(9_500).choose().acceptors).toBe('a b c')
+    expect(view.pass(500).choose().acceptors).toBe('a c d')
+  })
+
+  it('keeps an acceptor that was silent for a moment', () => {
+    const view = new View('a b c d').epoch('a c d', 'b').set('d', 'unreachable').set('d', 'up')
+    expect(view.choose().acceptors).toBe('a c d')
+  })
+
+  it('does not hold the time before its first link against a newcomer', () => {
+    const view = new View('a b c').epoch('a b c').set('d', 'unreachable').meet('d').set('d', 'up')
+    expect(view.pass(3_000).choose().acceptors).toBe('a c d')
+  })
+
   it('gives no new seat to a blocked process', () => {
     expect(new View('a b c').epoch('a b').set('c', 'stuck').choose().acceptors).toBe('a b')
   })
