@@ -5,12 +5,14 @@ import type { Member, MemberProcess } from './member.ts'
 import type { ClientWrite } from './plan.ts'
 
 const SEARCH_MS = 6_000
+/** The limit of a late fetch, as docs/reference/store.md states it. */
+const LATE_MS = 10_000
 
 interface Copy {
   /** The keys that each other process held when this one started. */
   readonly held: ReadonlyMap<MemberProcess | undefined, readonly string[]>
   /** Those of the keys that belong to a process from which this one has begun to copy. */
-  readonly due: Map<string, MemberProcess>
+  readonly due: Map<string, { readonly source: MemberProcess; readonly since: number }>
 }
 
 /**
@@ -23,6 +25,8 @@ export class FirstCopies {
   private readonly copies = new Map<MemberProcess, Copy>()
   /** For each key, whether no client has deleted it or given it a time to live. */
   private readonly isLasting = new Map<string, boolean>()
+  /** When each process got each of its keys. */
+  private readonly arrivals = new WeakMap<MemberProcess, Map<string, number>>()
 
   constructor(members: readonly Member[], checker: Checker) {
     this.members = members
@@ -53,10 +57,13 @@ export class FirstCopies {
     if (copy === undefined || source === undefined) return
     const decoded = decodeMessage(bytes)
     if ('refusal' in decoded || decoded.message.type !== 'lack') return
-    for (const key of copy.held.get(source) ?? []) copy.due.set(key, source)
+    for (const key of copy.held.get(source) ?? []) {
+      if (copy.due.get(key)?.source !== source) copy.due.set(key, { source, since: nowAt(source) })
+    }
   }
 
   afterStep(): void {
+    for (const { process } of this.members) if (process !== undefined) this.noteArrivals(process)
     for (const [process, { due }] of this.copies) {
       const { driver, member } = process
       if (!process.isAlive || driver === undefined) {
@@ -67,24 +74,36 @@ export class FirstCopies {
       this.copies.delete(process)
       driver.replica.sources.isWaiting = false
       const { entries } = driver.replica.state
-      for (const [key, source] of due) {
+      for (const [key, { source, since }] of due) {
         if (!this.isLasting.get(key) || entries.get(key) !== undefined) continue
-        if (this.isLateFetch(key, source)) this.checker.excuse(member, 'late fetch')
+        if (this.isLateFetch(key, source, since)) this.checker.excuse(member, 'late fetch')
         else this.checker.report('early', `${member.name} says that it is ready without ${key}`)
       }
     }
   }
 
+  private noteArrivals(process: MemberProcess): void {
+    const arrivals = this.arrivals.get(process) ?? new Map<string, number>()
+    this.arrivals.set(process, arrivals)
+    for (const key of this.isLasting.keys()) {
+      if (!arrivals.has(key) && process.driver?.replica.state.entries.get(key) !== undefined)
+        arrivals.set(key, nowAt(process))
+    }
+  }
+
   /**
-   * Whether the key has ended with the source, which had it from another process and got it only
-   * after a survivor had copied all its keys. That survivor stands in for the source.
+   * Whether the key has ended with the source, which got it from another process just before our
+   * copy began. A survivor has copied the source without that key, and stands in for the source.
    */
-  private isLateFetch(key: string, source: MemberProcess): boolean {
+  private isLateFetch(key: string, source: MemberProcess, copiedSince: number): boolean {
     const survivors = this.members.flatMap(({ process }) => process?.driver?.replica ?? [])
     if (survivors.some(({ state }) => state.entries.get(key) !== undefined)) return false
     const state = source.driver?.replica.state
     if (source.isAlive || state?.entries.get(key)?.origin.id === state?.self.id) return false
+    if ((this.arrivals.get(source)?.get(key) ?? -Infinity) < copiedSince - LATE_MS) return false
     const { name } = source.member
     return survivors.some(({ sources }) => sources.copied().some((each) => each.name === name))
   }
 }
+
+const nowAt = ({ member }: MemberProcess): number => member.world.scheduler.now
