@@ -175,6 +175,13 @@ describe('the choice of acceptors', () => {
     expect(view.choose().acceptors).toBe('a b c')
   })
 
+  it('does not count a message from before the newcomer was met', () => {
+    const view = new View('a b').epoch('a b')
+    view.liveness.heard('b')
+    view.time += 1
+    expect(view.meet('c').choose().acceptors).toBe('a b')
+  })
+
   it('keeps an acceptor that the leader has only just met', () => {
     expect(new View('a b').meet('c').epoch('a b c').choose().acceptors).toBe('a b c')
   })
@@ -202,6 +209,23 @@ describe('the choice of acceptors', () => {
   it('does not hold the time before its first link against a newcomer', () => {
     const view = new View('a b c').epoch('a b c').set('d', 'unreachable').meet('d').set('d', 'up')
     expect(view.pass(3_000).choose().acceptors).toBe('a c d')
+  })
+
+  it('does not hold a cut link against a process on our own host', () => {
+    const view = new View('a1 a2 b1 b2 c1 c2').epoch('a1 b1 b2 c1 c2')
+    expect(view.set('a2', 'unreachable').set('a2', 'up').choose().acceptors).toBe('a1 a2 b2 c1 c2')
+  })
+
+  it('lets a process that was silent replace an acceptor that has ended at once', () => {
+    const view = new View('a b c d').epoch('a c d', 'b').set('b', 'unreachable').set('b', 'up')
+    view.liveness.seeEnd('d')
+    expect(view.set('d', 'unreachable').choose().acceptors).toBe('a b c')
+  })
+
+  it('takes a seat from the host that has the most, even if an acceptor elsewhere has ended', () => {
+    const view = new View('a b c1 c2').epoch('a b c1')
+    view.liveness.seeEnd('b')
+    expect(view.set('b', 'unreachable').choose().acceptors).toBe('a b c2')
   })
 
   it('gives no new seat to a blocked process', () => {
