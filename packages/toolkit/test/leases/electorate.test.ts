@@ -195,31 +195,9 @@ describe('the choice of acceptors', () => {
     expect(new View('a b', false).epoch('a b').meet('c').choose().acceptors).toBe('a b c')
   })
 
-  it('lets a process that was silent displace an acceptor only 10 s later', () => {
+  it('gives a young process its seat back at once after a silence, so that the new half keeps its majority', () => {
     const view = new View('a b c d').epoch('a b c', 'd').set('d', 'unreachable').set('d', 'up')
-    expect(view.pass(9_500).choose().acceptors).toBe('a b c')
-    expect(view.pass(500).choose().acceptors).toBe('a c d')
-  })
-
-  it('keeps an acceptor that was silent for a moment', () => {
-    const view = new View('a b c d').epoch('a c d', 'b').set('d', 'unreachable').set('d', 'up')
     expect(view.choose().acceptors).toBe('a c d')
-  })
-
-  it('does not hold the time before its first link against a newcomer', () => {
-    const view = new View('a b c').epoch('a b c').set('d', 'unreachable').meet('d').set('d', 'up')
-    expect(view.pass(3_000).choose().acceptors).toBe('a c d')
-  })
-
-  it('does not hold a cut link against a process on our own host', () => {
-    const view = new View('a1 a2 b1 b2 c1 c2').epoch('a1 b1 b2 c1 c2')
-    expect(view.set('a2', 'unreachable').set('a2', 'up').choose().acceptors).toBe('a1 a2 b2 c1 c2')
-  })
-
-  it('lets a process that was silent replace an acceptor that has ended at once', () => {
-    const view = new View('a b c d').epoch('a c d', 'b').set('b', 'unreachable').set('b', 'up')
-    view.liveness.seeEnd('d')
-    expect(view.set('d', 'unreachable').choose().acceptors).toBe('a b c')
   })
 
   it('takes a seat from the host that has the most, even if an acceptor elsewhere has ended', () => {

@@ -6,7 +6,7 @@ import { Leasing } from '../../src/leases/leasing.ts'
 import { nameOf } from '../../src/leases/peers/protocol.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { anHour, codesOf, deploy, Runs } from './support.ts'
+import { anHour, codesOf, deploy, filterLinks, Runs, winners } from './support.ts'
 
 let keys = 0
 
@@ -350,6 +350,17 @@ describe('the end of processes, with default options', () => {
       expect(await granting(world, [all[half]])).toEqual([true])
     },
   )
+
+  it('lets the old hosts vanish soon after a new one has blocked its event loop', async () => {
+    const { world, all: old } = await deploy(2)
+    const [first, second] = [await world.join({}), await world.join({})]
+    await world.advance(4_000)
+    second.block(3_000)
+    await claimFor(world, [first], 8_000)
+    for (const each of old) each.powerOff()
+    await world.advance(30_000)
+    expect(await granting(world, [first, second])).toEqual([true, true])
+  })
 
   it.each([2, 3])('lets %i old hosts vanish the moment the new half is ready', async (half) => {
     const { world, all } = await deploy(half)

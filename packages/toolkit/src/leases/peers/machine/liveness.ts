@@ -153,7 +153,6 @@ export class PeerLiveness {
         continue
       }
       record.silentSince ??= now
-      if (record.metAt !== undefined && this.isSilent(id)) record.silentAt = now
       if (ended.has(id) || (record.place && addresses.has(record.place.address)))
         record.endSeenAt ??= now
     }
@@ -283,14 +282,6 @@ export class PeerLiveness {
     if (!host.keepsMajority || this.isEndSeen(id) || this.isInReach(id)) return false
     const place = records.get(id)?.place
     return place === undefined || place.host !== records.get(host.self)?.place?.host
-  }
-
-  /**
-   * Whether a process has been silent within `TIMEOUT_MS`. One that blocks its event loop seems
-   * silent in each step, until gossip reports it as stuck.
-   */
-  wasLatelySilent(id: string): boolean {
-    return this.host.now() < (this.records.get(id)?.silentAt ?? NEVER) + TIMEOUT_MS
   }
 
   /**

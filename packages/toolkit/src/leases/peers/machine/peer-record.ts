@@ -32,8 +32,6 @@ export interface PeerRecord {
   downSince?: number | undefined
   /** Since when the process has been out of reach. See `PeerLiveness.isSilent`. */
   silentSince?: number | undefined
-  /** When a process that we had met was last silent. */
-  silentAt?: number
   /** When the process was last stuck, and the longest block in that series of blocks. */
   stuck?: { readonly at: number; readonly longestMs: number } | undefined
   departure?: Departure | undefined
