@@ -335,10 +335,26 @@ describe('a side', () => {
     expect(view.pass(500).mayRecover).toBe(true)
   })
 
-  it('recovers at once after an end that it saw before it had stopped', () => {
+  it('waits as long after a split of only a second', () => {
     const view = pair().lose('b').pass(1_000)
     view.liveness.seeEnd('b')
+    expect(view.pass(2_500).mayRecover).toBe(false)
+  })
+
+  it('recovers at once after the end of a process that gossip has reached all the time', () => {
+    const view = pair().set('b', 'unreachable').pass(60_000)
+    view.liveness.seeEnd('b')
     expect(view.pass(0).mayRecover).toBe(true)
+  })
+
+  it('recovers at once after an end if it has had the majority all the time', () => {
+    const view = new View('a b c').epoch('a b c').lose('c').pass(60_000)
+    for (const id of ['b', 'c']) view.liveness.seeEnd(id)
+    expect(view.lose('b').mayRecover).toBe(true)
+  })
+
+  it('recovers at once when a new host breaks a long tie, since nothing has ended', () => {
+    expect(pair().lose('b').pass(60_000).meet('c').mayRecover).toBe(true)
   })
 
   it('recovers in a tie only when it has had the witness for as long as a lease can last', () => {

@@ -6,7 +6,7 @@ import { Leasing } from '../../src/leases/leasing.ts'
 import { nameOf } from '../../src/leases/peers/protocol.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { anHour, codesOf, deploy, filterLinks, Runs, winners } from './support.ts'
+import { anHour, codesOf, deploy, filterLinks, Runs, untilAborted, winners } from './support.ts'
 
 let keys = 0
 
@@ -473,4 +473,38 @@ describe('the acceptors', () => {
     const { all } = await deploy(size, options)
     expect(acceptorsOf(all[0])).toHaveLength(count)
   })
+})
+
+describe('a host that was cut off while the others were replaced', () => {
+  it.each([
+    [12_000, 4_000],
+    [12_000, 4_500],
+    [4_000, 4_500],
+    [0, 4_500],
+  ])(
+    'does not win their claim again if the old ones exit at the heal (%i ms without links, then %i ms of split)',
+    { tags: 'simulation' },
+    async (linksMs, splitMs) => {
+      const { world, all } = await deploy(3)
+      const [cut, ...old] = all
+      world.network.change({ delayMs: [1, 3] })
+      cut.cluster.lock('batch', untilAborted).catch(() => undefined)
+      await world.advance(500)
+      const unfilter = filterLinks(cut)
+      if (linksMs > 0) cut.machine.resetConnections()
+      else unfilter()
+      await world.advance(linksMs)
+      const heal = world.partition([cut])
+      const [successor] = old.map(() => world.start({ join: old.map((each) => each.machine.host) }))
+      const won = successor.started.then(() => winners([successor], 'report'))
+      await world.advance(splitMs - 1_000)
+      const wonAgain = winners([cut], 'report')
+      await world.advance(1_000)
+      heal()
+      unfilter()
+      for (const each of old) void each.exit()
+      await world.advance(12_000)
+      expect((await won) + (await wonAgain)).toBe(1)
+    },
+  )
 })
