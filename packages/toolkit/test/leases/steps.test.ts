@@ -332,3 +332,46 @@ describe.each([
     },
   )
 })
+
+// The links of a real process put off their writes after a block, unless they are told not to. The
+// next block can begin before they write.
+it.each([
+  [2_300, 200],
+  [2_300, 400],
+  [2_500, 1_000],
+  [2_500, 1_900],
+])(
+  'a lock holder keeps its lease if steps of %i ms follow a step of %i ms',
+  { tags: 'simulation' },
+  async (longMs, firstMs) => {
+    const { world, all } = await deploy(4)
+    world.network.change({ delayMs: [1, 2] })
+    const holder = all[1]
+    const { requests } = holder.node
+    const send = requests.send.bind(requests)
+    const queue: Parameters<typeof send>[] = []
+    const write = () => {
+      for (const each of queue.splice(0)) send(...each)
+    }
+    vi.spyOn(holder.node, 'writeNow').mockImplementation(write)
+    for (const earlierMs of [110, 260]) {
+      for (let delayMs = 1_000; delayMs < 1_250; delayMs += 50) {
+        const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
+          await world.advance(delayMs)
+          const spy = vi
+            .spyOn(requests, 'send')
+            .mockImplementation((...each) => void queue.push(each))
+          for (const stepMs of [earlierMs, firstMs, longMs, longMs, longMs]) {
+            world.after(stepMs - 0.5, write)
+            await holder.work(stepMs)
+            await holder.turn()
+          }
+          spy.mockRestore()
+          write()
+          return signal.aborted
+        })
+        expect(isAborted).toBe(false)
+      }
+    }
+  },
+)

@@ -277,12 +277,12 @@ export class Leases implements Feature, Holder {
     if (deadline < now + TICK_MS) {
       this.cancelDeadline = this.node.clock.after(deadline - now, () => this.check())
     }
-    const isDue =
-      this.isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
-    // A renewal extends the leases from the time at which it was sent. After a long block of the
-    // event loop, the renewal in flight may be too old to save them. If the peers vote on leases,
+    const intervalMs = renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
+    const isDue = this.isUrgent || now >= since + intervalMs
+    // A renewal extends the leases from the time at which it was sent. After a block of the event
+    // loop, the renewal in flight may be too old to last for two more. If the peers vote on leases,
     // we then send a new one without waiting for the reply.
-    const isStale = this.backend.involvesPeers && now > this.renewedAt + this.backend.leaseMs / 3
+    const isStale = this.backend.involvesPeers && now > this.renewedAt + intervalMs + TICK_MS
     const mayRenew = this.renewals === 0 || isStale || wasBusy
     if (isDue && live.length > 0 && mayRenew) void this.renew(live)
   }
