@@ -480,3 +480,17 @@ describe('in a cluster without a coordinator, a new process that has a coordinat
     expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
   })
 })
+
+it('a holder keeps its lease during a switch, although the database takes 1.9 s for each statement', async () => {
+  const { world } = await deploy(1)
+  const coordinator = world.coordinator()
+  const holder = await world.join({ coordinator })
+  await world.advance(3_000)
+  const { signal } = await world.during(hold(holder))
+  coordinator.disturb(() => ({ delayMs: 950, answerDelayMs: 950 }))
+  for (let second = 0; second < 15; second++) {
+    holder.cluster.claim(`report ${second}`, anHour).catch(() => undefined)
+    await world.advance(1_000)
+  }
+  expect(signal.aborted).toBe(false)
+})

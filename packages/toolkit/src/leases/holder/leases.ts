@@ -281,8 +281,10 @@ export class Leases implements Feature, Holder {
     const isDue = this.isUrgent || now >= since + intervalMs
     // A renewal extends the leases from the time at which it was sent. After a block of the event
     // loop, the renewal in flight may be too old to last for two more. If the peers vote on leases,
-    // we then send a new one without waiting for the reply.
-    const isStale = this.backend.involvesPeers && now > this.renewedAt + intervalMs + TICK_MS
+    // we then send a new one without waiting for the reply. A coordinator gets that renewal too, so
+    // it waits longer: at a slow database, renewals would queue for the same rows.
+    const staleMs = this.backend.hasCoordinator ? this.backend.leaseMs / 3 : intervalMs + TICK_MS
+    const isStale = this.backend.involvesPeers && now > this.renewedAt + staleMs
     const mayRenew = this.renewals === 0 || isStale || wasBusy
     if (isDue && live.length > 0 && mayRenew) void this.renew(live)
   }
