@@ -114,14 +114,29 @@ describe('the choice of acceptors', () => {
     expect(new View('a b c d', false).choose()).toEqual({ acceptors: 'a b c', witness: undefined })
   })
 
-  it('replaces a silent acceptor by a live process at once', () => {
-    const view = new View('a b c d').epoch('a c d', 'b').set('d', 'unreachable')
-    expect(view.choose()).toEqual({ acceptors: 'a b c', witness: 'd' })
+  describe.each([
+    ['gossip suspects it', (view, id) => view.suspected.add(id)],
+    ['3 s have passed', (view) => view.pass(500)],
+  ])('replaces a silent acceptor, which may only be busy, once %s', (_, show) => {
+    it('by the witness', () => {
+      const view = new View('a b c d').epoch('a c d', 'b').set('d', 'unreachable')
+      expect(view.pass(2_500).choose()).toEqual({ acceptors: 'a c d', witness: 'b' })
+      show(view, 'd')
+      expect(view.choose()).toEqual({ acceptors: 'a b c', witness: 'd' })
+    })
+
+    it('even if all nine seats are taken', () => {
+      const view = new View('a b c d e f g h i j').epoch('a c d e f g h i j', 'b')
+      expect(view.set('j', 'unreachable').pass(2_500).choose().acceptors).toBe('a c d e f g h i j')
+      show(view, 'j')
+      expect(view.choose().acceptors).toBe('a b c d e f g h i')
+    })
   })
 
-  it('replaces a silent acceptor at once even if all nine seats are taken', () => {
-    const view = new View('a b c d e f g h i j').epoch('a c d e f g h i j', 'b')
-    expect(view.set('j', 'unreachable').choose().acceptors).toBe('a b c d e f g h i')
+  it('keeps a suspected acceptor whose link still works', () => {
+    const view = new View('a b c d').epoch('a c d', 'b')
+    view.suspected.add('d')
+    expect(view.choose().acceptors).toBe('a c d')
   })
 
   it('keeps a silent acceptor without a replacement for 10 s, and then makes it the witness', () => {
@@ -131,7 +146,7 @@ describe('the choice of acceptors', () => {
   })
 
   it.each([
-    ['is silent', () => undefined],
+    ['is silent', (view) => view.suspected.add('e')],
     ['has ended', (view) => view.liveness.seeEnd('e')],
   ])('makes the number odd by dropping an acceptor that %s, and not the oldest', (_, show) => {
     const view = new View('a b c d e').epoch('a b c d e').lose('c').set('e', 'unreachable')

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { variants } from '../../../../test/support/variants.ts'
 import { LinkWindow } from '../../../memberlist/src/links/window.ts'
+import { Leasing } from '../../src/leases/leasing.ts'
 import { Driver } from '../../src/leases/peers/driver.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
@@ -373,5 +374,25 @@ it.each([
         expect(isAborted).toBe(false)
       }
     }
+  },
+)
+
+it.each([1_800, 1_900])(
+  'one of four hosts that works in steps of %i ms does not lose and regain its seat in turn',
+  { tags: 'slow' },
+  async (stepMs) => {
+    const { world, all } = await deploy(4)
+    const { epochs } = all[0].node.use(Leasing).driver.machine
+    all[3].cluster.lock('batch', untilAborted).catch(() => undefined)
+    await world.advance(100)
+    const end = workInSteps(all[3], stepMs)
+    const numbers = new Set<number>()
+    for (let index = 0; index < 240; index++) {
+      void winners([all[0]], `report ${index}`)
+      await world.advance(250)
+      numbers.add(epochs.current.number)
+    }
+    end()
+    expect(numbers.size).toBe(1)
   },
 )

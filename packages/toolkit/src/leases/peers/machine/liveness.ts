@@ -284,6 +284,20 @@ export class PeerLiveness {
     return place === undefined || place.host !== records.get(host.self)?.place?.host
   }
 
+  /** Whether gossip suspects the process, or does not list it. */
+  isMissed(id: string): boolean {
+    return this.host.statusOf(id) === 'absent' || this.host.isSuspected(id)
+  }
+
+  /**
+   * Whether the process is silent, and not just in a step that gossip has yet to report. A busy
+   * acceptor that lost its seat in each step could not vote for its own renewals.
+   */
+  isAway(id: string): boolean {
+    const since = this.records.get(id)?.silentSince
+    return this.isSilent(id) && (this.isMissed(id) || this.hasLasted(since, NOTICE_MS))
+  }
+
   /**
    * The processes that a newcomer may be the restart of. They seem to run, but have sent nothing
    * since we met the newcomer. A link that is in use shows their end within `NOTICE_MS`.
