@@ -133,10 +133,10 @@ describe('the choice of acceptors', () => {
     })
   })
 
-  it('keeps a suspected acceptor whose link still works', () => {
-    const view = new View('a b c d').epoch('a c d', 'b')
-    view.suspected.add('d')
-    expect(view.choose().acceptors).toBe('a c d')
+  it('lets no newcomer displace a live acceptor beside one that has just fallen silent', () => {
+    const view = new View('a b c').epoch('a b c').meet('d').pass(3_000).set('c', 'unreachable')
+    expect(view.choose().acceptors).toBe('a b c')
+    expect(view.pass(3_000).choose().acceptors).toBe('a b d')
   })
 
   it('keeps a silent acceptor without a replacement for 10 s, and then makes it the witness', () => {
@@ -146,7 +146,7 @@ describe('the choice of acceptors', () => {
   })
 
   it.each([
-    ['is silent', (view) => view.suspected.add('e')],
+    ['is silent', () => undefined],
     ['has ended', (view) => view.liveness.seeEnd('e')],
   ])('makes the number odd by dropping an acceptor that %s, and not the oldest', (_, show) => {
     const view = new View('a b c d e').epoch('a b c d e').lose('c').set('e', 'unreachable')

@@ -289,13 +289,10 @@ export class PeerLiveness {
     return this.host.statusOf(id) === 'absent' || this.host.isSuspected(id)
   }
 
-  /**
-   * Whether the process is silent, and not just in a step that gossip has yet to report. A busy
-   * acceptor that lost its seat in each step could not vote for its own renewals.
-   */
-  isAway(id: string): boolean {
+  /** Whether the process is silent, but may only be in a step that gossip has yet to report. */
+  mayBeInStep(id: string): boolean {
     const since = this.records.get(id)?.silentSince
-    return this.isSilent(id) && (this.isMissed(id) || this.hasLasted(since, NOTICE_MS))
+    return this.isSilent(id) && !this.isMissed(id) && !this.hasLasted(since, NOTICE_MS)
   }
 
   /**
