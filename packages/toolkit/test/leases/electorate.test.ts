@@ -116,21 +116,26 @@ describe('the choice of acceptors', () => {
 
   describe.each([
     ['gossip suspects it', (view, id) => view.suspected.add(id)],
-    ['3 s have passed', (view) => view.pass(500)],
+    ['1.5 s have passed', (view) => view.pass(500)],
   ])('replaces a silent acceptor, which may only be busy, once %s', (_, show) => {
     it('by the witness', () => {
       const view = new View('a b c d').epoch('a c d', 'b').set('d', 'unreachable')
-      expect(view.pass(2_500).choose()).toEqual({ acceptors: 'a c d', witness: 'b' })
+      expect(view.pass(1_000).choose()).toEqual({ acceptors: 'a c d', witness: 'b' })
       show(view, 'd')
       expect(view.choose()).toEqual({ acceptors: 'a b c', witness: 'd' })
     })
 
     it('even if all nine seats are taken', () => {
       const view = new View('a b c d e f g h i j').epoch('a c d e f g h i j', 'b')
-      expect(view.set('j', 'unreachable').pass(2_500).choose().acceptors).toBe('a c d e f g h i j')
+      expect(view.set('j', 'unreachable').pass(1_000).choose().acceptors).toBe('a c d e f g h i j')
       show(view, 'j')
       expect(view.choose().acceptors).toBe('a b c d e f g h i')
     })
+  })
+
+  it('replaces a silent acceptor at once if its steps are too long for a lease', () => {
+    const view = new View('a b c d').epoch('a c d', 'b').set('d', 'stuck').pass(2_000)
+    expect(view.set('d', 'up').set('d', 'unreachable').choose().acceptors).toBe('a b c')
   })
 
   it('lets no newcomer displace a live acceptor beside one that has just fallen silent', () => {

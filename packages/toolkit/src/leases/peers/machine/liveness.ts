@@ -11,6 +11,8 @@ export const NOTICE_MS = 3_000
 const TIMEOUT_MS = 10_000
 /** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
+/** A step of 2.5 s seems silent for this long at most, since a link waits a second for an answer. */
+const SILENT_STEP_MS = 1_500
 /**
  * An event loop block counts as long once it has lasted this long. A process with such blocks may
  * answer only one request between two of them. Waiting for two replies could then exceed
@@ -289,10 +291,14 @@ export class PeerLiveness {
     return this.host.statusOf(id) === 'absent' || this.host.isSuspected(id)
   }
 
-  /** Whether the process is silent, but may only be in a step that gossip has yet to report. */
+  /**
+   * Whether the process is silent, but may only be in a step that gossip has yet to report. Steps
+   * that are known to be too long for a lease do not count, since they make a slow acceptor.
+   */
   mayBeInStep(id: string): boolean {
-    const since = this.records.get(id)?.silentSince
-    return this.isSilent(id) && !this.isMissed(id) && !this.hasLasted(since, NOTICE_MS)
+    const { silentSince, leaseMs = this.host.leaseMs } = this.records.get(id) ?? {}
+    const isBrief = !this.hasLasted(silentSince, SILENT_STEP_MS) && this.stepsFit(id, leaseMs)
+    return this.isSilent(id) && !this.isMissed(id) && isBrief
   }
 
   /**
