@@ -396,3 +396,25 @@ it.each([1_800, 1_900])(
     expect(numbers.size).toBe(1)
   },
 )
+
+it.each(['crash', 'powerOff'] as const)(
+  'claims go on after the %s of the leader of three hosts, although another works in steps of 2.4 s',
+  { tags: 'simulation' },
+  async (end) => {
+    const { world, all } = await deploy(3)
+    world.network.change({ delayMs: [1, 3] })
+    const [leader, idle, busy] = all
+    busy.cluster.lock('batch', untilAborted).catch(() => undefined)
+    await world.advance(500)
+    const stop = workInSteps(busy, 2_400)
+    await world.advance(6_000)
+    leader[end]()
+    let wins = 0
+    for (let second = 0; second < 30; second++) {
+      void winners([idle], `report ${second}`).then((count) => (wins += count))
+      await world.advance(1_000)
+    }
+    stop()
+    expect(wins).toBeGreaterThan(0)
+  },
+)
