@@ -25,6 +25,13 @@ it('a process that has reported its state for a recovery from lost acceptors ign
   expect(replay(scenario, schedule).violations).toEqual(['d and e both won the claim'])
 })
 
+it('calls are decided by the last resort if the only acceptor crashes behind a split', () => {
+  const scenario = scenarios.find(({ name }) => name.startsWith('the leader of three is split off'))
+  const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
+  const schedule = [at(2, 'stale view for 3 s'), at(22, 'crash and restart')]
+  expect(replay(scenario, schedule).violations).toEqual([])
+})
+
 describe('the fault search finds a violation after removing the safeguard that', () => {
   it.each(safeguards)('$name', ({ where, remove }) => {
     const scenario = scenarios.find(({ name }) => name.includes(where))

@@ -30,6 +30,8 @@ export type Choice = readonly [step: number, fault: number]
 const FOR_EVER = Number.POSITIVE_INFINITY
 /** After the last fault has ended, every call has this long to be decided. */
 const SETTLE_MS = 30_000
+/** New hosts wait this long for silent acceptors, as docs/reference/vote.md says. */
+const LAST_RESORT_MS = 120_000
 
 export function stall(world: World, process: Process, durationMs: number): void {
   if (!process.isRunning) return
@@ -111,10 +113,11 @@ export function replay(scenario: Scenario, choices: readonly Choice[]): Run {
   const isDecided = (): boolean =>
     [first, second()].every((each) => each.crashedAt !== FOR_EVER || world.decisions.has(each)) &&
     (second().crashedAt !== FOR_EVER || second().ticket !== undefined)
-  const lastMs = scenario.endMs + choices.length * 12_000 + SETTLE_MS
+  const lastMs = (): number =>
+    scenario.endMs + choices.length * 12_000 + SETTLE_MS + (world.hasVanished ? LAST_RESORT_MS : 0)
   for (
     ;
-    world.time <= scenario.endMs || (world.time < lastMs && !isDecided());
+    world.time <= scenario.endMs || (world.time < lastMs() && !isDecided());
     world.time += TICK_MS
   ) {
     if (world.time === 250) first.lock()
