@@ -5,6 +5,8 @@ import { safeguards } from './safeguards.ts'
 import { scenarios } from './scenarios.ts'
 import { faults, replay, search } from './search.ts'
 
+const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
+
 vi.setConfig({ testTimeout: 120_000 })
 
 it.each(scenarios)('no single fault breaks a claim or lock guarantee when $name', (scenario) => {
@@ -14,7 +16,6 @@ it.each(scenarios)('no single fault breaks a claim or lock guarantee when $name'
 
 it('a process that has reported its state for a recovery from lost acceptors ignores late votes from the previous epoch, so no claim is won twice', () => {
   const scenario = scenarios.find(({ name }) => name.includes('of five'))
-  const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
   const schedule = [at(51, 'delay of 3 s'), at(75, 'stall of 3 s')]
   expect(replay(scenario, schedule).violations).toEqual([])
   // This shows that the schedule still has such a vote.
@@ -27,7 +28,6 @@ it('a process that has reported its state for a recovery from lost acceptors ign
 
 it('calls are decided by the last resort if the only acceptor crashes behind a split', () => {
   const scenario = scenarios.find(({ name }) => name.startsWith('the leader of three is split off'))
-  const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
   const schedule = [at(2, 'stale view for 3 s'), at(22, 'crash and restart')]
   expect(replay(scenario, schedule).violations).toEqual([])
 })
