@@ -13,18 +13,21 @@ for (const [first, second] of bothWays(ALL)) {
       const witnesses = [await cluster.node('ours'), await cluster.go('theirs')]
       for (const witness of witnesses) await witness.join(one)
       await cluster.converged()
-      const two = await cluster.member(second, 'twin')
-      await two.join(witnesses[0]).catch(() => {})
-      await two.join(witnesses[1]).catch(() => {})
+      // Our member stops announcing itself once it knows that its name is taken. Only its first join
+      // is sure to reach a witness, so each witness gets a newcomer of its own.
       for (const witness of witnesses) {
-        const { other } = await witness.sees('conflict', 'twin')
-        assert.equal(`${other.host}:${other.port}`, two.address)
+        const two = await cluster.member(second, 'twin')
+        await two.join(witness).catch(() => {})
+        const where = ({ other }) => `${other.host}:${other.port}` === two.address
+        await witness.sees('conflict', 'twin', { where })
+        // The newcomer hears of the conflict too.
+        if (two.kind === 'go') await two.sees('conflict', 'twin')
+        else await two.warns('name-taken')
+      }
+      for (const witness of witnesses) {
         const { host, port } = await witness.member('twin')
         assert.equal(`${host}:${port}`, one.address)
       }
-      // Also the newcomer hears of it: ours is told whose the name is, since it asked that one.
-      if (two.kind === 'go') await two.sees('conflict', 'twin')
-      else await two.log.waitFor('the warning', ({ code }) => code === 'name-taken')
     },
   )
 }
