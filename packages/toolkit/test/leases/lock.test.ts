@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { Leasing } from '../../src/leases/leasing.ts'
 import { anHour, deploy, untilAborted } from './support.ts'
 
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
@@ -203,3 +204,34 @@ it('taking a free lock needs at most four socket writes, and handing over a cont
   expect(await writesPerTurn([all[4]])).toBeLessThanOrEqual(4)
   expect(await writesPerTurn([all[3], all[4]])).toBeLessThan(3.5)
 })
+
+it.each([
+  ['the former leader', 0],
+  ['a process that is no acceptor', 2],
+])(
+  'a lock that %s releases just after the new leader has asked about it is free at once',
+  async (_, index) => {
+    const { world, all } = await deploy(5)
+    world.network.change({ delayMs: [1, 3] })
+    // A real leader sends its questions at once, but its announcement only at the end of the turn.
+    const { driver } = all[1].node.use(Leasing)
+    const announce = driver.announce.bind(driver)
+    vi.spyOn(driver, 'announce').mockImplementation((history) =>
+      world.after(10, () => announce(history)),
+    )
+    const asked = Promise.withResolvers<void>()
+    const { leases } = all[index].node.use(Leasing).driver.machine
+    const onCheck = leases.onCheck.bind(leases)
+    vi.spyOn(leases, 'onCheck').mockImplementation((from, check) => {
+      onCheck(from, check)
+      asked.resolve()
+    })
+    // The former leader has more work to finish, so its exit does not free the lock yet.
+    void all[0].cluster.lock('report', () => world.advance(3_000))
+    const released = all[index].cluster.lock('invoice', () => asked.promise.then(() => world.now))
+    await world.advance(100)
+    void all[0].stop()
+    const next = all[1].cluster.lock('invoice', () => world.now)
+    expect((await world.during(next)) - (await released)).toBeLessThan(100)
+  },
+)
