@@ -16,7 +16,7 @@ it.each(scenarios)('no single fault breaks a claim or lock guarantee when $name'
 
 it('a process that has reported its state for a recovery from lost acceptors ignores late votes from the previous epoch, so no claim is won twice', () => {
   const scenario = scenarios.find(({ name }) => name.includes('of five'))
-  const schedule = [at(51, 'delay of 3 s'), at(75, 'stall of 3 s')]
+  const schedule = [at(75, 'delay of 3 s'), at(104, 'stall of 3 s')]
   expect(replay(scenario, schedule).violations).toEqual([])
   // This shows that the schedule still has such a vote.
   const unguarded = vi.spyOn(Machine.prototype, 'onResult').mockImplementation(function (vote) {
@@ -28,8 +28,10 @@ it('a process that has reported its state for a recovery from lost acceptors ign
 
 it('calls are decided by the last resort if the only acceptor crashes behind a split', () => {
   const scenario = scenarios.find(({ name }) => name.startsWith('the leader of three is split off'))
-  const schedule = [at(2, 'stale view for 3 s'), at(22, 'crash and restart')]
-  expect(replay(scenario, schedule).violations).toEqual([])
+  const schedule = [at(4, 'stale view for 3 s'), at(28, 'crash and restart')]
+  const { violations, durationMs } = replay(scenario, schedule)
+  expect(violations).toEqual([])
+  expect(durationMs).toBeGreaterThan(120_000)
 })
 
 describe('the fault search finds a violation after removing the safeguard that', () => {

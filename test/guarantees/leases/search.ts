@@ -98,6 +98,7 @@ export interface Run {
   /** The steps at which a further fault is tried. */
   readonly steps: readonly number[]
   readonly violations: readonly string[]
+  readonly durationMs: number
 }
 
 export function replay(scenario: Scenario, choices: readonly Choice[]): Run {
@@ -144,6 +145,7 @@ export function replay(scenario: Scenario, choices: readonly Choice[]): Run {
   }
   return {
     steps,
+    durationMs: world.time,
     violations: isDecided() ? world.violations : [...world.violations, 'a call was never decided'],
   }
 }

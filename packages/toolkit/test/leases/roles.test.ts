@@ -36,7 +36,7 @@ describe('the leader', () => {
 
   it.each([
     ['c', []],
-    ['d', ['collect', 'collect']],
+    ['d', ['collect', 'collect', 'pull']],
   ])('whose only possible witness is c, in an epoch with the witness %s, sends %j', (id, sent) => {
     const view = new View('a b c').epoch('a b', id).set('c', 'stuck')
     view.machine.succession.advance(true)
@@ -107,7 +107,7 @@ describe.each([
   ['a recovery', () => new View('a b c a2').epoch('a2').lose('a2')],
 ])('the proposer of %s, to which every listed process has answered,', (_, start) => {
   function proposes(view: View) {
-    const replication = { onOffer: () => undefined, hasFetched: () => true }
+    const replication = { onOffer: () => undefined, pull: () => undefined, hasFetched: () => true }
     const proposer = new Proposer({ ...view, replication, leaseLeftMs: () => 0 }, 2, false)
     for (const id of view.listed) proposer.onState(id, { round: 2, objects: false, end: 0 })
     proposer.advance()
@@ -127,4 +127,25 @@ describe.each([
     view.joining.clear()
     expect(proposes(view)).toBe(true)
   })
+})
+
+describe('a process that has copied claims up to position 5', () => {
+  it.each([
+    { after: 5, cursor: 8, fetched: 8, sent: ['pull'] },
+    { after: 0, cursor: 8, fetched: 8, sent: ['pull'] },
+    { after: 0, cursor: 5, fetched: 5, sent: [] },
+    { after: 6, cursor: 8, fetched: 5, sent: [] },
+  ])(
+    'is at $fetched after a page from $after to $cursor, and sends $sent',
+    ({ after, cursor, fetched, sent }) => {
+      const view = new View('a b')
+      const { replication } = view.machine
+      const page = { claims: [], known: [], isLast: false }
+      replication.onPage('b', { ...page, after: 0, cursor: 5 })
+      view.sent.length = 0
+      replication.onPage('b', { ...page, after, cursor })
+      const has = (position: number) => replication.hasFetched('b', position)
+      expect([has(fetched), has(fetched + 1), view.sent]).toEqual([true, false, sent])
+    },
+  )
 })

@@ -5,7 +5,7 @@ import { Leasing } from '../../src/leases/leasing.ts'
 import { Driver } from '../../src/leases/peers/driver.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { deploy, deployWithCoordinator, untilAborted, winners } from './support.ts'
+import { anHour, deploy, deployWithCoordinator, untilAborted, winners } from './support.ts'
 
 /** Works in synchronous steps with one turn of the event loop between them. Returns what ends it. */
 function workInSteps(process: VirtualProcess, stepMs: number) {
@@ -416,5 +416,41 @@ it.each(['crash', 'powerOff'] as const)(
     }
     stop()
     expect(wins).toBeGreaterThan(0)
+  },
+)
+
+it.each([
+  [3, 1_900],
+  [4, 1_900],
+  [5, 1_900],
+  [5, 2_400],
+])(
+  'the busy majority of %i hosts keeps its locks in steps of %i ms, while claims go on and a host is added and removed',
+  { tags: 'simulation' },
+  async (count, stepMs) => {
+    const { world, all } = await deploy(count)
+    world.network.change({ delayMs: [1, 3] })
+    const busy = all.slice(Math.floor(count / 2))
+    let claims = 0
+    const claim = () => {
+      all[0].cluster.claim(`report ${claims++}`, anHour).catch(() => undefined)
+      world.after(500, claim)
+    }
+    claim()
+    for (const { cluster, name } of busy) cluster.lock(name, untilAborted).catch(() => undefined)
+    await world.advance(300)
+    const ends = []
+    for (const each of busy) {
+      ends.push(workInSteps(each, stepMs))
+      await world.advance(stepMs / busy.length)
+    }
+    await world.advance(4_000)
+    const newcomer = world.start()
+    await world.advance(12_000)
+    await newcomer.stop()
+    await world.advance(9_000)
+    for (const end of ends) end()
+    for (const { cluster } of busy)
+      expect(cluster.stats().locks).toMatchObject({ held: 1, lost: 0 })
   },
 )

@@ -92,7 +92,9 @@ export class Replication {
     const { after, cursor, claims, isLast, known, tokens = [] } = page
     const now = this.host.now()
     const progress = this.progressOf(from)
-    if (after !== progress.fetched) return
+    // Two pulls can be in flight, so a page may begin with claims that we have fetched since.
+    const overlaps = after < progress.fetched && progress.fetched < cursor
+    if (after !== progress.fetched && !overlaps) return
     // Drop the page of claims if there is no memory for it. The sender will offer its claims again,
     // and copying resumes once enough claims have expired here.
     const bytes = this.log.bytesToAdd(claims)
