@@ -92,6 +92,22 @@ describe('a follower that is cut off from its leader', () => {
   })
 })
 
+it('the second in line waits its turn again after a short outage, since the leader may be back too', () => {
+  const view = new View('c a b').epoch('a b c')
+  const advance = () => view.machine.succession.advance(false)
+  view.listed = ['a', 'b', 'c']
+  view.set('a', 'unreachable')
+  advance()
+  view.set('b', 'unreachable').pass(2_000)
+  advance()
+  view.set('b', 'up')
+  advance()
+  expect(view.sent).toEqual([])
+  view.pass(1_000)
+  advance()
+  expect(view.sent).toContain('collect')
+})
+
 it.each([
   [4_499, false],
   [4_500, true],
