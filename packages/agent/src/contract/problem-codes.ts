@@ -99,7 +99,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
       'The key is written and is still replicating. Read it at another agent, or ask for fewer acks.',
     ],
     ERR_KV_CLOSED: [503, 'The agent is shutting down. Use another agent.'],
-    ERR_KV_CONDITION: [412, 'Read the key again, and retry with its current version.'],
+    ERR_KV_CONDITION: [412, 'Read the key again, and decide whether the write is still needed.'],
     ERR_KV_FULL: [
       507,
       'Delete large keys, or start all agents with a larger --kv-max-bytes. A deleted key still takes some bytes for a day.',
