@@ -36,7 +36,7 @@ describe('the leader', () => {
 
   it.each([
     ['c', []],
-    ['d', ['collect', 'collect', 'pull']],
+    ['d', ['collect', 'pull', 'collect']],
   ])('whose only possible witness is c, in an epoch with the witness %s, sends %j', (id, sent) => {
     const view = new View('a b c').epoch('a b', id).set('c', 'stuck')
     view.machine.succession.advance(true)
@@ -123,7 +123,11 @@ describe.each([
   ['a recovery', () => new View('a b c a2').epoch('a2').lose('a2')],
 ])('the proposer of %s, to which every listed process has answered,', (_, start) => {
   function proposes(view: View) {
-    const replication = { onOffer: () => undefined, pull: () => undefined, hasFetched: () => true }
+    const replication = {
+      onOffer: () => undefined,
+      prefetch: () => undefined,
+      hasFetched: () => true,
+    }
     const proposer = new Proposer({ ...view, replication, leaseLeftMs: () => 0 }, 2, false)
     for (const id of view.listed) proposer.onState(id, { round: 2, objects: false, end: 0 })
     proposer.advance()
@@ -145,23 +149,53 @@ describe.each([
   })
 })
 
-describe('a process that has copied claims up to position 5', () => {
+describe('a process that has copied claims up to position 5, and has pulled the next page,', () => {
+  const page = { claims: [], known: [], isLast: false }
+
+  function copying(offered: number) {
+    const view = new View('a b')
+    const { replication } = view.machine
+    replication.onOffer('b', { end: offered })
+    replication.onPage('b', { ...page, after: 0, cursor: 5 })
+    view.sent.length = 0
+    return { view, replication }
+  }
+
   it.each([
     { after: 5, cursor: 8, fetched: 8, sent: ['pull'] },
-    { after: 0, cursor: 8, fetched: 8, sent: ['pull'] },
-    { after: 0, cursor: 5, fetched: 5, sent: [] },
+    { after: 0, cursor: 8, fetched: 8, sent: [] },
+    { after: 0, cursor: 3, fetched: 5, sent: [] },
     { after: 6, cursor: 8, fetched: 5, sent: [] },
   ])(
     'is at $fetched after a page from $after to $cursor, and sends $sent',
     ({ after, cursor, fetched, sent }) => {
-      const view = new View('a b')
-      const { replication } = view.machine
-      const page = { claims: [], known: [], isLast: false }
-      replication.onPage('b', { ...page, after: 0, cursor: 5 })
-      view.sent.length = 0
+      const { view, replication } = copying(20)
       replication.onPage('b', { ...page, after, cursor })
       const has = (position: number) => replication.hasFetched('b', position)
       expect([has(fetched), has(fetched + 1), view.sent]).toEqual([true, false, sent])
     },
   )
+
+  it('goes on when that page arrives after a longer one', () => {
+    const { view, replication } = copying(20)
+    replication.onPage('b', { ...page, after: 0, cursor: 8 })
+    replication.onPage('b', { ...page, after: 5, cursor: 8 })
+    expect(view.sent).toEqual(['pull'])
+  })
+
+  it.each([
+    [1_005, ['pull']],
+    [1_006, []],
+  ])('from a log that ends at %i, prefetches with %j', (end, sent) => {
+    const { view, replication } = copying(end)
+    replication.prefetch('b')
+    expect(view.sent).toEqual(sent)
+  })
+})
+
+it('a proposer repeats its request, but not its pull, which may be answered with a long page', () => {
+  const view = new View('a b').epoch('a b')
+  view.machine.succession.advance(false)
+  view.pass(500).machine.succession.advance(false)
+  expect(view.sent).toEqual(['collect', 'pull', 'collect', 'collect', 'collect'])
 })

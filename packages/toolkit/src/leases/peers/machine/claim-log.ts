@@ -34,7 +34,7 @@ export interface ClaimPage {
   readonly isLast: boolean
 }
 
-const PAGE_SIZE = 1_000
+export const PAGE_SIZE = 1_000
 /** The memory that a record uses, not counting its key and holder. */
 const RECORD_BYTES = 180
 /**

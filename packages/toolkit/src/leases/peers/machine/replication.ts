@@ -1,4 +1,4 @@
-import type { ClaimLog } from './claim-log.ts'
+import { type ClaimLog, PAGE_SIZE } from './claim-log.ts'
 import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
 import type { Tokens } from './tokens.ts'
@@ -18,7 +18,8 @@ class CopyProgress {
   delivered = 0
   /** The end position of the other process's claim log, according to its latest `offer` message. */
   offered = 0
-  pulledAt = Number.NEGATIVE_INFINITY
+  /** Our latest pull, until its page has arrived. */
+  awaited: { readonly cursor: number; readonly since: number } | undefined
 }
 
 /**
@@ -73,8 +74,9 @@ export class Replication {
     if (from === this.host.self) return
     const progress = this.progressOf(from)
     progress.offered = Math.max(progress.offered, end)
-    if (progress.fetched >= end) this.host.send(from, { type: 'copied', cursor: progress.fetched })
-    else if (this.host.now() >= progress.pulledAt + RETRY_MS) this.pull(from)
+    const { fetched, awaited } = progress
+    if (fetched >= end) this.host.send(from, { type: 'copied', cursor: fetched })
+    else if (awaited === undefined || this.host.now() >= awaited.since + RETRY_MS) this.pull(from)
   }
 
   onPull(from: string, { cursor, known }: Body<'pull'>): void {
@@ -92,9 +94,7 @@ export class Replication {
     const { after, cursor, claims, isLast, known, tokens = [] } = page
     const now = this.host.now()
     const progress = this.progressOf(from)
-    // Two pulls can be in flight, so a page may begin with claims that we have fetched since.
-    const overlaps = after < progress.fetched && progress.fetched < cursor
-    if (after !== progress.fetched && !overlaps) return
+    if (after > progress.fetched) return
     // Drop the page of claims if there is no memory for it. The sender will offer its claims again,
     // and copying resumes once enough claims have expired here.
     const bytes = this.log.bytesToAdd(claims)
@@ -103,11 +103,14 @@ export class Replication {
     this.log.cover(known)
     const news = tokens.filter(([name, token]) => this.tokens.addForeign(now, name, token))
     if (news.length > 0) this.shareTokens()
-    progress.fetched = cursor
-    progress.pulledAt = Number.NEGATIVE_INFINITY
+    progress.fetched = Math.max(progress.fetched, cursor)
+    // Two pulls can be in flight. If both pages led to another pull, every claim would cross the
+    // line twice from then on.
+    if (after !== progress.awaited?.cursor) return
+    progress.awaited = undefined
     if (!isLast) this.progressAt = now
-    if (!isLast || cursor < progress.offered) this.pull(from)
-    else this.host.send(from, { type: 'copied', cursor })
+    if (!isLast || progress.fetched < progress.offered) this.pull(from)
+    else this.host.send(from, { type: 'copied', cursor: progress.fetched })
   }
 
   onCopied(from: string, { cursor }: Body<'copied'>): void {
@@ -127,9 +130,18 @@ export class Replication {
     for (const id of this.peers.keys()) if (this.host.statusOf(id) === 'absent') this.forget(id)
   }
 
-  pull(from: string): void {
+  /**
+   * Pulls without waiting for an offer, which saves a round trip. A copy that is more than a page
+   * behind is under way already, and would only get the same page twice.
+   */
+  prefetch(from: string): void {
+    const { offered, fetched } = this.progressOf(from)
+    if (from !== this.host.self && offered - fetched <= PAGE_SIZE) this.pull(from)
+  }
+
+  private pull(from: string): void {
     const progress = this.progressOf(from)
-    progress.pulledAt = this.host.now()
+    progress.awaited = { cursor: progress.fetched, since: this.host.now() }
     this.host.send(from, { type: 'pull', cursor: progress.fetched, known: this.log.known })
   }
 
