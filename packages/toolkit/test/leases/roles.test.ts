@@ -176,6 +176,27 @@ describe('a process that has copied claims up to position 5, and has pulled the 
     },
   )
 
+  it('pulls again on an offer a second later, since the page may be lost', () => {
+    const { view, replication } = copying(20)
+    view.pass(1_000)
+    replication.onOffer('b', { end: 20 })
+    expect(view.sent).toEqual(['pull'])
+  })
+
+  it('pulls at once on an offer after the last page', () => {
+    const { view, replication } = copying(8)
+    replication.onPage('b', { ...page, after: 5, cursor: 8, isLast: true })
+    replication.onOffer('b', { end: 9 })
+    expect(view.sent).toEqual(['copied', 'pull'])
+  })
+
+  it('takes no claim from a late copy of the first page', () => {
+    const { view, replication } = copying(20)
+    const claims = [['job', 2_000, 'call', 1, 'b', 1]]
+    replication.onPage('b', { ...page, after: 0, cursor: 5, claims })
+    expect(view.machine.log.size).toBe(0)
+  })
+
   it('goes on when that page arrives after a longer one', () => {
     const { view, replication } = copying(20)
     replication.onPage('b', { ...page, after: 0, cursor: 8 })

@@ -91,10 +91,12 @@ export class Replication {
   }
 
   onPage(from: string, page: Body<'page'>): void {
-    const { after, cursor, claims, isLast, known, tokens = [] } = page
+    const { after, cursor, isLast, known, tokens = [] } = page
     const now = this.host.now()
     const progress = this.progressOf(from)
     if (after > progress.fetched) return
+    // A late copy of a page would extend its claims by the delay.
+    const claims = cursor > progress.fetched ? page.claims : []
     // Drop the page of claims if there is no memory for it. The sender will offer its claims again,
     // and copying resumes once enough claims have expired here.
     const bytes = this.log.bytesToAdd(claims)
