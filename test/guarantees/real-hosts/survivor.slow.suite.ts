@@ -20,6 +20,15 @@ it('the last surviving agent stays ready with --ready-when-cut-off, and only wit
     ),
   )
   await lost[0].fetch('/v1/kv/config?acks=2&timeout=20s', { method: 'PUT', body: 'real', headers })
+  // The flag applies once the agent is sure to have the cluster's keys, some seconds after its start.
+  // A conditional write waits for that too.
+  const ifAbsent = { ...headers, 'if-none-match': '*' }
+  const written = await survivor.fetch('/v1/kv/other', {
+    method: 'PUT',
+    body: '',
+    headers: ifAbsent,
+  })
+  expect(written.ok).toBe(true)
 
   // The agent without the flag loses its two peers at the same moment.
   network.cut([near], [far])
