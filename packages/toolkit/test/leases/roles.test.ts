@@ -190,6 +190,15 @@ describe('a process that has copied claims up to position 5, and has pulled the 
     expect(view.sent).toEqual(['copied', 'pull'])
   })
 
+  it.each([
+    { offered: 20, isLast: true },
+    { offered: 8, isLast: false },
+  ])('goes on after a page up to 8 if more is to come: %o', ({ offered, isLast }) => {
+    const { view, replication } = copying(offered)
+    replication.onPage('b', { ...page, after: 5, cursor: 8, isLast })
+    expect(view.sent).toEqual(['pull'])
+  })
+
   it('takes no claim from a late copy of the first page', () => {
     const { view, replication } = copying(20)
     const claims = [['job', 2_000, 'call', 1, 'b', 1]]
