@@ -42,7 +42,7 @@ spec:
       containers:
         - name: agent
           # Built from the Dockerfile of this repository and put where your cluster takes images from.
-          image: hearsay:0.16.0
+          image: hearsay:0.17.0
           imagePullPolicy: IfNotPresent
           env:
             # A pod that comes back has the name of before, and another address.

@@ -1,2 +1,2 @@
 /** The package's version. A test checks that it matches `package.json`. */
-export const version = '0.16.0'
+export const version = '0.17.0'

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { cached, root, runOutside } from '../../support/index.ts'
 
 /** The release whose programs and running members must work with this checkout. */
-export const LAST_RELEASE = { version: '0.15.0', commit: '3c0f6eb8' }
+export const LAST_RELEASE = { version: '0.16.0', commit: 'f03e6323' }
 
 export const buildLastRelease = (): Promise<string> => buildRelease(LAST_RELEASE.commit)
 
