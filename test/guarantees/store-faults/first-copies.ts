@@ -34,8 +34,7 @@ export class FirstCopies {
   }
 
   started(process: MemberProcess): void {
-    // The last release has no `copyAnswer`. Its processes take part only as sources.
-    if (process.version === 'release' || process.driver?.replica.state.entries.size !== 0) return
+    if (process.driver?.replica.state.entries.size !== 0) return
     const keysOf = (other: MemberProcess | undefined): string[] =>
       [...this.isLasting.keys()].filter(
         (key) => other?.driver?.replica.state.entries.get(key)?.isProvisional === false,

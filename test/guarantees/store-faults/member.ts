@@ -149,10 +149,8 @@ export class MemberProcess implements VirtualProcess {
     return this.store?.driver
   }
 
-  /** A plan for the last release alone holds it to today's promise, to show that it breaks it. */
   get answersConditions(): boolean {
-    const { kind, world } = this.member
-    return kind !== 'map' && (this.version === 'today' || world.plan.versions === 'release')
+    return this.member.kind !== 'map'
   }
 
   readonly stalledMs = (name: string): number =>

@@ -10,7 +10,7 @@ export const EXCUSES = {
   sideMadeByNewcomers: 'new hosts join the losing side of a split, which takes the last resort',
   splitLooksLikeCrashes: 'a cut of 5 s or more refuses connections, so that each side sees crashes',
 
-  holdersInSplit: 'with `minimum: 1` or the last release, a long split has a holder on each side',
+  holdersInSplit: 'with `minimum: 1`, a long split has a holder on each side',
   holderPaused: 'a holder is paused beyond its lease, and aborted when it wakes',
   holderWakingAfterRecovery:
     'a holder blocks through a recovery of the vote, and wakes before its long lease has run out',
@@ -18,17 +18,15 @@ export const EXCUSES = {
   removalUnrecorded:
     'a coordinator returns after an unrecorded removal, and a newcomer decides before it meets a voter',
 
-  claimInSplit:
-    'with `minimum: 1` or the last release, a claim is won on each side of a long split',
+  claimInSplit: 'with `minimum: 1`, a claim is won on each side of a long split',
   claimAfterRecovery: 'a claim is forgotten with a majority of the acceptors',
   claimAfterTotalLoss: 'a claim is forgotten when all processes are lost',
-  claimByLoneNewcomer:
-    'with `minimum` or the last release, a newcomer goes on alone without the claims',
+  claimByLoneNewcomer: 'with `minimum`, a newcomer goes on alone without the claims',
   claimLostWithCoordinator: 'the coordinator is removed, with the claims that only it knows',
   claimGivenUp: 'nobody wins a claim, and a caller gives up with a warning',
   claimOfCrashedCaller: 'nobody is seen to win a claim, but a caller that crashed may have',
 
-  tokenInSplit: 'with `minimum` or the last release, a token is too low after a long split',
+  tokenInSplit: 'with `minimum`, a token is too low after a long split',
   tokenAfterRecovery: 'a token is too low after a majority of the acceptors was lost',
   tokenAfterTotalLoss: 'a token is too low after all processes were lost',
   tokenOfOtherStore: 'a token is below one of the other store, and clocks are wrong',

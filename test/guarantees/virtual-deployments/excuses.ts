@@ -158,7 +158,7 @@ export class Excuses {
    */
   private forSplit(outage: Outage, otherwise: Excuse): Excuse | undefined {
     const present = this.fleet.replicas.filter((each) => outage.met.has(each, each))
-    if (!present.every(hasSplitRule)) return otherwise
+    if (!present.every(({ keepsMajority }) => keepsMajority)) return otherwise
     if (outage.looksLikeCrashes) return 'splitLooksLikeCrashes'
     return this.takeOversIn(outage).length > 0 ? 'sideMadeByNewcomers' : undefined
   }
@@ -242,7 +242,8 @@ export class Excuses {
     const byLoner = this.forAnySplit(isByLoner, 'claimByLoneNewcomer')
     if (byLoner !== undefined) return byLoner
     if (this.isWalledOff(first, second)) {
-      if (![first.replica, second.replica].every(hasSplitRule)) return 'claimByLoneNewcomer'
+      if (![first.replica, second.replica].every(({ keepsMajority }) => keepsMajority))
+        return 'claimByLoneNewcomer'
       if (this.sides.takeOvers.some(({ at }) => at >= first.askedAt)) return 'sideMadeByNewcomers'
     }
     // A recovery may miss a claim from before a cut. By default, only one side decides during it.
@@ -382,11 +383,6 @@ export function areStrict(one: Replica, other: Replica): boolean {
   return one.hasCoordinator && other.hasCoordinator
 }
 
-/** The last release counts a split in another way, so a split beside it may have two winning sides. */
-function hasSplitRule({ keepsMajority, isLastRelease }: Replica): boolean {
-  return keepsMajority && !isLastRelease
-}
-
 /** The fewest processes whose loss can leave the acceptors without a majority. */
 function fewestToLose({ fewestReady, troubles, replicas, convergedAt }: Fleet): number {
   const before = replicas.filter(
@@ -395,6 +391,10 @@ function fewestToLose({ fewestReady, troubles, replicas, convergedAt }: Fleet): 
   // A process that no link reaches is no acceptor.
   const walled = troubles.some(({ kind }) => kind === 'firewall') ? 1 : 0
   const reachable = Math.min(fewestReady, hostCount(before) || Infinity) - walled
-  const most = replicas.every(hasSplitRule) ? MOST_ACCEPTORS : reachable >= 7 ? 5 : 3
+  const most = replicas.every(({ keepsMajority }) => keepsMajority)
+    ? MOST_ACCEPTORS
+    : reachable >= 7
+      ? 5
+      : 3
   return Math.ceil(Math.min(reachable, most) / 2)
 }

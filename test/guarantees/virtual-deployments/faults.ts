@@ -147,9 +147,7 @@ function split(fleet: Fleet, victim: Replica, durationMs: number): Heal {
   const left = rest.length
   const isMajority =
     lead({ members: running, dropped: [] }, rest, side) > 0 &&
-    running.every(
-      ({ keepsMajority, isLastRelease }) => keepsMajority && (!isLastRelease || left > side.length),
-    )
+    running.every(({ keepsMajority }) => keepsMajority)
   const hasQuorum = plan.minimum > 1 ? left >= plan.minimum : isMajority && !fleet.usesCoordinator
   const isOnlyFault = episode.change === undefined && episode.faults.length === 1
   const withinMs = SPLIT_FAILOVER_MS + fleet.extraLeaseMs
