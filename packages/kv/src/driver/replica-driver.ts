@@ -187,7 +187,7 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   setTimer(timer: ReplicaTimer, delayMs: number): void {
     if (this.isClosed) return
     const { runtime } = this
-    if (timer === 'question') {
+    if (timer === 'proposal') {
       runtime.clock.defer(() => {
         if (!this.isClosed) this.replica.timerFired(this.instant(), timer)
       })

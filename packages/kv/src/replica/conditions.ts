@@ -5,7 +5,7 @@
 //             └── some store goes first ◀──┴──▶ no store does: check the condition, and write
 //
 // Safety needs one rule: a member that lets another go first writes that key only after a new
-// question. Tickets decide only who goes first. docs/internals/kv.md has the argument.
+// proposal. Tickets decide only who goes first. docs/internals/kv.md has the argument.
 import { encodeMessage, type MessageOf } from '../wire/message.ts'
 import type { Batches } from './batches.ts'
 import { type ReplicaCore, ROUND_MS } from './core.ts'
@@ -16,8 +16,8 @@ import { PendingMap } from './pending-map.ts'
 import { Tickets } from './tickets.ts'
 import { versionText, type Write } from './write.ts'
 
-const QUESTION_KEYS = 1_024
-/** How many questions may be open. Further keys wait, and share a later question. */
+const PROPOSAL_KEYS = 1_024
+/** How many proposals may be open. Further keys wait, and share a later proposal. */
 const WINDOW = 4
 /** How long a member that has given way waits before it asks again. */
 const RETRY_MS = 5
@@ -36,7 +36,7 @@ export interface Attempt {
   isMet(): boolean
   /**
    * Checks the condition against the replica, and writes the key if it holds. Unlike an effect, this
-   * calls `Replica.write` at once, so that no other member's question comes in between.
+   * calls `Replica.write` at once, so that no other member's proposal comes in between.
    */
   run(): void
   /** The write ends: a newer value does not fit, or a later local write cannot wait for it. */
@@ -50,20 +50,20 @@ interface Intent {
   readonly attempts: Set<Attempt>
   /** The turn of the event loop in which the last ordered attempt was added. */
   orderedIn: number | undefined
-  question: Question | undefined
-  /** The attempts that began before the question. Its answers may be too old for later ones. */
+  proposal: Proposal | undefined
+  /** The attempts that began before the proposal. Its answers may be too old for later ones. */
   covered: readonly Attempt[]
-  /** Whether another member goes first. The question can then refuse attempts, but allow none. */
+  /** Whether another member goes first. The proposal can then refuse attempts, but allow none. */
   givesWay: boolean
   /** The last member whose answer made us ask again. */
   obstacle: string | undefined
 }
 
-interface Question {
+interface Proposal {
   readonly message: MessageOf<'propose'>
   readonly intents: readonly Intent[]
   readonly answered: Set<ReplicaPeer>
-  /** How many of the intents still rely on this question. */
+  /** How many of the intents still rely on this proposal. */
   users: number
   readonly sentAt: number
 }
@@ -75,8 +75,8 @@ export class Conditions {
   private readonly inbox: IncomingWrites
   private readonly tickets: Tickets
   private readonly intents = new PendingMap<string, Intent>()
-  private readonly questions = new Map<number, Question>()
-  /** The intents for the next question, and those that first wait for `RETRY_MS`. */
+  private readonly proposals = new Map<number, Proposal>()
+  /** The intents for the next proposal, and those that first wait for `RETRY_MS`. */
   private due: Intent[] = []
   private resting: Intent[] = []
   private isArmed = false
@@ -127,7 +127,7 @@ export class Conditions {
     return awaited
   }
 
-  /** Answers another member's question. */
+  /** Answers another member's proposal. */
   proposed(peer: ReplicaPeer, message: MessageOf<'propose'>): void {
     const opinion = opinionOn(this.core, message, (key, ticket) => {
       const intent = this.intents.get(key)
@@ -143,9 +143,9 @@ export class Conditions {
 
   answered(peer: ReplicaPeer, { request, objections, writes }: MessageOf<'opinion'>): void {
     this.noticePause()
-    const question = this.questions.get(request)
-    if (question === undefined || question.answered.has(peer)) return
-    question.answered.add(peer)
+    const proposal = this.proposals.get(request)
+    if (proposal === undefined || proposal.answered.has(peer)) return
+    proposal.answered.add(peer)
     for (const write of writes) {
       const intent = this.intents.get(write.key)
       if (intent === undefined) continue
@@ -157,10 +157,10 @@ export class Conditions {
       this.askAgain(intent)
     }
     for (const place of objections) {
-      const intent: Intent | undefined = question.intents.at(place)
-      if (intent?.question === question) giveWay(intent, peer)
+      const intent: Intent | undefined = proposal.intents.at(place)
+      if (intent?.proposal === proposal) giveWay(intent, peer)
     }
-    this.conclude(question)
+    this.conclude(proposal)
   }
 
   /** A member that has given way need not wait any longer once the other's write has arrived. */
@@ -173,32 +173,32 @@ export class Conditions {
     this.soon()
   }
 
-  /** Asks for the timer `question`, which fires at the end of this turn of the event loop. */
+  /** Asks for the timer `proposal`, which fires at the end of this turn of the event loop. */
   soon(): void {
     if (this.isArmed || this.intents.size === 0) return
     this.isArmed = true
-    this.core.effects.setTimer('question', 0)
+    this.core.effects.setTimer('proposal', 0)
   }
 
-  timerFired(timer: 'question' | 'retry'): void {
+  timerFired(timer: 'proposal' | 'retry'): void {
     this.turn++
-    if (timer === 'question') this.isArmed = false
+    if (timer === 'proposal') this.isArmed = false
     else this.due = [...this.resting.splice(0), ...this.due]
     this.noticePause()
-    for (const question of this.questions.values()) this.conclude(question)
-    while (this.due.length > 0 && this.questions.size < WINDOW) {
-      this.ask(this.due.splice(0, QUESTION_KEYS))
+    for (const proposal of this.proposals.values()) this.conclude(proposal)
+    while (this.due.length > 0 && this.proposals.size < WINDOW) {
+      this.ask(this.due.splice(0, PROPOSAL_KEYS))
     }
   }
 
-  /** Repeats the questions that some member has not answered. */
+  /** Repeats the proposals that some member has not answered. */
   round(): void {
     const { now } = this.core.at
     this.noticePause()
     this.tickets.round()
     this.due = this.due.filter(({ attempts }) => attempts.size > 0)
-    for (const question of this.questions.values()) {
-      if (now - question.sentAt >= ROUND_MS) this.send(question)
+    for (const proposal of this.proposals.values()) {
+      if (now - proposal.sentAt >= ROUND_MS) this.send(proposal)
     }
     this.soon()
   }
@@ -208,7 +208,7 @@ export class Conditions {
       key,
       attempts: new Set(),
       orderedIn: undefined,
-      question: undefined,
+      proposal: undefined,
       covered: [],
       givesWay: false,
       obstacle: undefined,
@@ -225,16 +225,16 @@ export class Conditions {
     )
   }
 
-  private silent({ answered }: Question): ReplicaPeer[] {
+  private silent({ answered }: Proposal): ReplicaPeer[] {
     return this.asked().filter((peer) => !answered.has(peer))
   }
 
-  private awaitedBy({ obstacle, question: own }: Intent): string[] {
-    // An intent without a question may be waiting for room in the window.
-    const question = own ?? [...this.questions.values()].at(0)
-    const silent = question === undefined ? [] : this.silent(question).map(({ name }) => name)
-    // A question that was only just sent says nothing about the members that have not answered it.
-    const isOverdue = question !== undefined && this.core.at.now - question.sentAt >= ROUND_MS
+  private awaitedBy({ obstacle, proposal: own }: Intent): string[] {
+    // An intent without a proposal may be waiting for room in the window.
+    const proposal = own ?? [...this.proposals.values()].at(0)
+    const silent = proposal === undefined ? [] : this.silent(proposal).map(({ name }) => name)
+    // A proposal that was only just sent says nothing about the members that have not answered it.
+    const isOverdue = proposal !== undefined && this.core.at.now - proposal.sentAt >= ROUND_MS
     return isOverdue || obstacle === undefined ? silent : [obstacle]
   }
 
@@ -257,7 +257,7 @@ export class Conditions {
         write?.hasValue === true && state.mayBeDeleted(write, time) ? write.withoutValue() : [],
       ),
     }
-    const question: Question = {
+    const proposal: Proposal = {
       message,
       intents,
       answered: new Set(),
@@ -265,25 +265,25 @@ export class Conditions {
       sentAt: at.now,
     }
     for (const intent of intents) {
-      intent.question = question
+      intent.proposal = proposal
       intent.covered = [...intent.attempts]
       intent.givesWay = false
     }
-    this.questions.set(message.request, question)
-    this.send(question)
-    this.conclude(question)
+    this.proposals.set(message.request, proposal)
+    this.send(proposal)
+    this.conclude(proposal)
   }
 
-  private send(question: Question): void {
-    const bytes = encodeMessage(question.message)
-    for (const { name } of this.silent(question)) this.core.sendEncoded(name, bytes, undefined)
+  private send(proposal: Proposal): void {
+    const bytes = encodeMessage(proposal.message)
+    for (const { name } of this.silent(proposal)) this.core.sendEncoded(name, bytes, undefined)
   }
 
-  /** Runs the attempts of a question, once every store that we list now has answered it. */
-  private conclude(question: Question): void {
-    if (this.silent(question).length > 0) return
-    for (const intent of question.intents) {
-      if (intent.question !== question) continue
+  /** Runs the attempts of a proposal, once every store that we list now has answered it. */
+  private conclude(proposal: Proposal): void {
+    if (this.silent(proposal).length > 0) return
+    for (const intent of proposal.intents) {
+      if (intent.proposal !== proposal) continue
       if (this.runCovered(intent)) {
         this.detach(intent)
         intent.obstacle = undefined
@@ -349,16 +349,16 @@ export class Conditions {
 
   /** Discards the answers that the intent has so far. */
   private askAgain(intent: Intent): void {
-    if (intent.question === undefined) return
+    if (intent.proposal === undefined) return
     this.detach(intent)
     if (this.resting.push(intent) === 1) this.core.effects.setTimer('retry', RETRY_MS)
   }
 
   private detach(intent: Intent): void {
-    const { question } = intent
-    intent.question = undefined
-    if (question === undefined || --question.users > 0) return
-    this.questions.delete(question.message.request)
+    const { proposal } = intent
+    intent.proposal = undefined
+    if (proposal === undefined || --proposal.users > 0) return
+    this.proposals.delete(proposal.message.request)
     if (this.due.length > 0) this.soon()
   }
 

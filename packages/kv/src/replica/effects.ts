@@ -42,7 +42,7 @@ export type ReplicaTimer =
   /** The timer that expires values and forgets tombstones. */
   | 'deadline'
   /** The timer that asks about conditional writes. Its delay is 0: the end of this turn. */
-  | 'question'
+  | 'proposal'
   /** The timer that asks again about conditional writes that had to give way. */
   | 'retry'
 

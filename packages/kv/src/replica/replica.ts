@@ -335,7 +335,7 @@ export class Replica {
       case 'push':
         this.pushes.timerFired()
         return
-      case 'question':
+      case 'proposal':
       case 'retry':
         this.conditions.timerFired(timer)
         return

@@ -42,8 +42,8 @@ function writeUnseen({ world, b }, text) {
   world.heal()
 }
 
-/** Returns a function that lists the questions that the node has sent since this call. */
-function watchQuestions(node) {
+/** Returns a function that lists the proposals that the node has sent since this call. */
+function watchProposals(node) {
   const { mock } = vi.spyOn(node, 'send')
   return () => mock.calls.filter(([, bytes]) => decodeMessage(bytes).message.type === 'propose')
 }
@@ -66,10 +66,10 @@ describe('An attempt at a conditional write', () => {
     const { world, a } = replicas()
     a.pausedUntil = world.now + 5_000
     world.run(4_999)
-    const questions = watchQuestions(a)
+    const proposals = watchProposals(a)
     attempt(a)
     world.run(50)
-    expect(questions()).toHaveLength(1)
+    expect(proposals()).toHaveLength(1)
   })
 
   it('at a full store waits for a newer value that fits, and is slow to arrive', () => {
@@ -109,7 +109,7 @@ describe('An attempt at a conditional write', () => {
     expect(order).toEqual(['first', 'second'])
   })
 
-  it('gets its own question as soon as the open question about its key is answered', () => {
+  it('gets its own proposal as soon as the open proposal about its key is answered', () => {
     const { world, a } = replicas()
     attempt(a)
     world.run(5)
@@ -131,19 +131,19 @@ describe('An attempt at a conditional write', () => {
     expect(reads).toEqual(['new'])
   })
 
-  it('is not asked about while four questions are open, but as soon as one of them ends', () => {
+  it('is not asked about while four proposals are open, but as soon as one of them ends', () => {
     const { world, a } = replicas()
     world.partition((index) => index)
-    const questions = watchQuestions(a)
+    const proposals = watchProposals(a)
     const attempts = []
     for (const key of 'abcde') {
       attempts.push(attempt(a, undefined, key))
       world.run(1)
     }
-    expect(questions()).toHaveLength(4)
+    expect(proposals()).toHaveLength(4)
     attempts[0].withdraw()
     world.run(1)
-    expect(questions()).toHaveLength(5)
+    expect(proposals()).toHaveLength(5)
   })
 
   /** `b` writes a new version, and a client at `a` comes with the one before. */
@@ -238,7 +238,7 @@ describe('A withdrawn attempt', () => {
     expect(reads).toEqual(['theirs'])
   })
 
-  it('does not disturb the other keys of its question if the answer has a write of its key', () => {
+  it('does not disturb the other keys of its proposal if the answer has a write of its key', () => {
     const scene = replicas()
     writeUnseen(scene, 'theirs')
     const [withdrawn, other] = [attempt(scene.a), attempt(scene.a, undefined, 'other')]
@@ -248,7 +248,7 @@ describe('A withdrawn attempt', () => {
     expect(other.reads).toHaveLength(1)
   })
 
-  it('leaves no open question behind that holds up later attempts', () => {
+  it('leaves no open proposal behind that holds up later attempts', () => {
     const { world, a } = replicas()
     for (let count = 0; count < 10; count++) {
       attempt(a).withdraw()
@@ -260,7 +260,7 @@ describe('A withdrawn attempt', () => {
   })
 
   it.for([
-    ['before its question is sent', 0],
+    ['before its proposal is sent', 0],
     ['after it has run', 25],
   ])('names no member %s', ([, waitMs]) => {
     const { world, a } = replicas()
@@ -283,8 +283,8 @@ describe("opinionOn, asked about another member's old value,", () => {
     const entries = new Map([['key', { earlier, asked }[held]]])
     const state = { entries, history: { has: () => hasHad } }
     const keys = [{ key: 'key', digest: asked.digest, ticket: 1 }]
-    const question = { request: 1, keys, old: [asked.withoutValue()] }
-    expect(opinionOn({ state }, question, () => false).objections).toEqual(objections)
+    const proposal = { request: 1, keys, old: [asked.withoutValue()] }
+    expect(opinionOn({ state }, proposal, () => false).objections).toEqual(objections)
   })
 })
 

@@ -52,7 +52,7 @@ describe('A conditional write at a member that has missed a write', () => {
     expect(read(stores[0])).toBe(value)
   })
 
-  it('does not rely on a question that was sent before it began', async () => {
+  it('does not rely on a proposal that was sent before it began', async () => {
     const { cluster, stores, codesOf } = await joined({}, {})
     const earlier = stores[0].put('key', 'mine', { ifVersion: 'unknown' })
     await cluster.elapse(150)
@@ -138,14 +138,14 @@ describe('Conditional writes at several members', () => {
     expect(new Set(await codesOf(...writes))).toEqual(new Set(['ERR_KV_CONDITION']))
   })
 
-  it('share one question if they are made in one turn', async () => {
+  it('share one proposal if they are made in one turn', async () => {
     const { stores, codesOf } = await joined({}, {})
     const before = stores[1].stats().messagesReceived
     await codesOf(...Array.from({ length: 100 }, (_, key) => stores[0].put(`${key}`, '', absent)))
     expect(stores[1].stats().messagesReceived - before).toBeLessThan(5)
   })
 
-  it('all succeed if they need more questions than may be open', async () => {
+  it('all succeed if they need more proposals than may be open', async () => {
     const { stores, codesOf } = await joined({}, {})
     const writes = Array.from({ length: 5_000 }, (_, key) => stores[0].put(`${key}`, '', absent))
     expect(new Set(await codesOf(...writes))).toEqual(new Set(['written']))
@@ -185,7 +185,7 @@ describe('A conditional write while a listed store does not answer', () => {
     expect(read(store)).toBeUndefined()
   })
 
-  it('succeeds if the store answers a repeated question', async () => {
+  it('succeeds if the store answers a repeated proposal', async () => {
     const { cut, store, codesOf } = await silent()
     setTimeout(() => cut.clear(), 1_000)
     expect(await codesOf(store.put('key', 'mine', absent))).toEqual(['written'])
