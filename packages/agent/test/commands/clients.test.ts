@@ -258,7 +258,7 @@ test.each([
     'id: 1\ndata: {"type":"reset"}\n\n',
     '{"id":"1","type":"reset"}\n',
   ],
-])('`%s` accepts %s from an older agent or a proxy', async (line, type, body, printed) => {
+])('`%s` accepts %s from a proxy', async (line, type, body, printed) => {
   const { at } = await strangerAt((_, response) => {
     response.writeHead(200, { 'content-type': type }).end(body)
   })

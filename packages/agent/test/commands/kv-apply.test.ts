@@ -364,14 +364,9 @@ describe('hearsay kv apply', () => {
     )
   })
 
-  test.each([
-    ['lacks the route', openNativeStore, '/v1/unknown'],
-    ["uses the Go example's protocol", openGoExampleStore, '/v1/sync'],
-  ])('applies the file with a warning at an agent that %s', async (_, open, path) => {
-    const { contents, through, words } = await agentWith(before, open)
-    const io = await through((request) => {
-      request.url = request.url.replace('/v1/sync', path)
-    })
+  test("applies the file with a warning at an agent that uses the Go example's protocol", async () => {
+    const { contents, through, words } = await agentWith(before, openGoExampleStore)
+    const io = await through(() => {})
     await run(words(settings, '--prune'), io)
     expect(contents()).toEqual(pruned)
     expect(io.stderr.text).toContain('It cannot wait for the other agents')

@@ -397,7 +397,7 @@ describe('When a process sends packets with a different gossip key, the diagnosi
     ['the first round', ['old'], ['old', 'new']],
     ['the second round', ['old', 'new'], ['new', 'old']],
     ['the third round', ['new'], ['new', 'old']],
-    ['a rotation with a member of 0.12', ['new'], undefined],
+    ['a rotation with a member that reports no key ids', ['new'], undefined],
     ['the change from no key to a key', undefined, ['new']],
   ])('reports nothing about the keys during %s', (_, ofA, ofB) => {
     const says = { a: { keyIds: ofA }, b: { keyIds: ofB } }

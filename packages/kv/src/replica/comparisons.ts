@@ -1,5 +1,10 @@
 import { kvLimits } from '../limits.ts'
-import { type MessageOf, type Responder, WANTS_COPIES, WANTS_EVIDENCE } from '../wire/message.ts'
+import {
+  FIRST_COMPARISON_REQUEST,
+  type MessageOf,
+  type Responder,
+  WANTS_COPIES,
+} from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
@@ -120,7 +125,7 @@ export class Comparisons {
     this.core = core
     this.inbox = inbox
     this.absence = absence
-    this.requestBase = WANTS_EVIDENCE + core.random(2 ** 32)
+    this.requestBase = FIRST_COMPARISON_REQUEST + core.random(2 ** 32)
     this.requests = this.requestBase
   }
 

@@ -1,5 +1,5 @@
 import { kvLimits } from '../limits.ts'
-import { type MessageOf, WANTS_EVIDENCE } from '../wire/message.ts'
+import { FIRST_HANDOVER_REQUEST, type MessageOf } from '../wire/message.ts'
 import { type ReplicaCore, STALL_MS } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
@@ -56,9 +56,7 @@ export class ReplicaHandover {
     this.onEnd = onEnd
     this.core = core
     this.peer = peer
-    // Handovers and ordinary comparisons both send `compare` requests. Comparisons number theirs
-    // from `WANTS_EVIDENCE` up. A much higher number here keeps the answers apart.
-    this.request = 2 * WANTS_EVIDENCE + core.random(2 ** 32)
+    this.request = FIRST_HANDOVER_REQUEST + core.random(2 ** 32)
     this.progressAt = core.at.now
     this.leaves = allLeaves()
   }

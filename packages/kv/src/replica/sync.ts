@@ -27,7 +27,7 @@ interface PeerSync {
 /**
  * Brings the keys of one prefix up to date with every peer, on a caller's request. It fetches the
  * writes that the peers had when it began, and can then make sure that each peer has ours. It uses
- * ordinary comparisons and handovers, which peers of every release answer.
+ * ordinary comparisons and handovers.
  *
  * Programs without a disk are left out, since they come and go with every deploy. A peer that goes
  * away is no longer awaited, and a peer that appears is.

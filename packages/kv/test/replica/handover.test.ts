@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { decodeMessage, encodeMessage, WANTS_EVIDENCE } from '../../src/wire/message.ts'
 import { World } from '../world.ts'
 
 /** Two members, of which only the first has the keys. */
@@ -24,14 +23,6 @@ function onlyCopy(keys, bytes) {
 }
 
 describe('Handing over the store to a peer before leaving', () => {
-  test('asks for the evidence, without which an answer of 0.15 cannot be decoded', () => {
-    const { from, to } = onlyCopy(1, 1)
-    const sent = []
-    from.send = (_, bytes) => sent.push(decodeMessage(bytes).message)
-    from.replica.handOver(from.instant, to.name)
-    expect(sent[0].request).toBeGreaterThanOrEqual(WANTS_EVIDENCE)
-  })
-
   test.each([
     [3_000, 100],
     [60, 70_000],

@@ -16,7 +16,7 @@ import { copyBytes } from './span.ts'
  *
  * Flag 1 means that the application's thread is unresponsive. Flag 2 means that the member keeps
  * the replicated map of `@hearsay/kv`. Flag 4 means that it must not be asked about conditional
- * writes, and 0.15 sets that flag whenever it has links. The upper four bits identify the member's
+ * writes, as with a process that only has maps. The upper four bits identify the member's
  * kind of lease store, and the store tag is a hash that identifies the store itself.
  * In the map state, 1 means that the map is only in a program's memory, and 2 that it is empty.
  * The record is read from its end, so new fields go in front.

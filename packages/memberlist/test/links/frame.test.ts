@@ -103,7 +103,7 @@ describe('a link frame', () => {
   it.each([
     ['probe', '00000006080000000000'],
     ['probed', '0000000409000200'],
-  ])('of type %s is decoded although 0.15 sends bytes after its type', (type, hex) => {
+  ])('of type %s is decoded although further bytes follow its type', (type, hex) => {
     expect(decodeFrame(Buffer.from(hex, 'hex').subarray(4))).toEqual({ type })
   })
 

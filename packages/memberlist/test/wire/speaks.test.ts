@@ -34,10 +34,6 @@ describe('the list of supported protocols that a member appends to its metadata'
     expect(splitMeta(bytes('610200000004f5686c')).speaks).toMatchObject(speaks)
   })
 
-  it('does not take the store of 0.15 for one that answers about conditional writes', () => {
-    expect(splitMeta(bytes('6103abcd3e1222f207f5686c')).speaks.answersConditions).toBeUndefined()
-  })
-
   it("starts with Serf's empty tag list if the application set no metadata", () => {
     expect(hex(joinMeta(bytes(''), { map: true, links: undefined }))).toBe(
       'ff80' + '0600000006f5686c',

@@ -99,7 +99,7 @@ it('deleteByTag leaves a cache with another prefix alone', async () => {
   expect(await other.get(price)).toBe(1)
 })
 
-it('deleteByTag sends only its own message, in the form that the last release reads', async () => {
+it('deleteByTag sends only its own message, in its released form', async () => {
   const { members, settle } = await start()
   const [one] = members.map((cluster) => open(cluster))
   const sent = []

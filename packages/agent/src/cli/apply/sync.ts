@@ -5,12 +5,9 @@ import { CommandFailure } from '../../failure.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { queryText } from '../client/kv-key.ts'
 
-/** The answers of an agent of an older release, and of one that runs with `--kv go-example`. */
-const unsupportedCodes = ['ERR_NOT_FOUND', 'ERR_KV_UNSUPPORTED']
-
 /**
  * Makes the agent fetch the writes of the other agents, so that a comparison with its keys holds for
- * the cluster. Returns undefined if the agent cannot do that.
+ * the cluster. Returns undefined if the agent runs with `--kv go-example`, which cannot do that.
  */
 export async function catchUp(
   client: ApiClient,
@@ -19,7 +16,7 @@ export async function catchUp(
   try {
     return await sync(client, { prefix })
   } catch (error) {
-    if (error instanceof CommandFailure && unsupportedCodes.includes(error.code)) return undefined
+    if (error instanceof CommandFailure && error.code === 'ERR_KV_UNSUPPORTED') return undefined
     throw error
   }
 }

@@ -98,7 +98,7 @@ export const kvApply = clientCommand({
 })
 
 const unsyncedWarning =
-  "Warning: this agent is of an older release, or runs with --kv go-example. It cannot wait for the other agents, so the result holds only for its own keys. It stores strings as text even in an application's map."
+  "Warning: this agent runs with --kv go-example. It cannot wait for the other agents, so the result holds only for its own keys. It stores strings as text even in an application's map."
 
 /** The agent says "Nothing was changed" about one request, which need not be true of the run. */
 function withOutcome(error: unknown, outcome: string): unknown {

@@ -258,10 +258,7 @@ function staysOnMachine(socket: Socket, isUnixSocket: boolean): boolean {
   return socket.remoteAddress === socket.localAddress
 }
 
-/**
- * The length of a Unix socket name in the kernel. A process of 0.15 may run on Node 20, which pads
- * every name with zeros. Node 26 does not, so we pad it ourselves.
- */
+/** The length of a Unix socket name in the kernel. Zeros up to this length are part of our names. */
 const PATH_LENGTH = 108
 
 /**

@@ -11,7 +11,7 @@ import { RAW } from './handlers.ts'
 const REPEAT_MS = 200
 
 /**
- * A request that peers of every release answer with "no handler". Unlike a probe, both it and its
+ * A request that every peer answers with "no handler". Unlike a probe, both it and its
  * response stay behind earlier small requests and responses.
  */
 const MARKER = {
