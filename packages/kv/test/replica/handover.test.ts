@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { encodeMessage } from '../../src/wire/message.ts'
 import { World } from '../world.ts'
 
 /** Two members, of which only the first has the keys. */
