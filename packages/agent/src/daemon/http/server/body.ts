@@ -49,7 +49,8 @@ export function readArrivedBody(
   if (!complete || length > maxBytes || length >= largeBytes) return undefined
   if (length === 0) return nothing
   const claim = room.take(length, undefined)
-  return claim && { bytes: incoming.read() as Buffer, release: claim.release }
+  // Without a size, `read` returns only the first piece of the body.
+  return claim && { bytes: incoming.read(length) as Buffer, release: claim.release }
 }
 
 /**
