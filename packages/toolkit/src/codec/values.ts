@@ -4,6 +4,14 @@ import { foreignClassOf, isBytes, isDate, ownBuffer, tagOf } from '@hearsay/memb
 import { type Content, type Messages, PARSED } from '@hearsay/memberlist/links'
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { HearsayError, messageOf } from '../common/errors.ts'
+import {
+  isCarried,
+  isPerformanceRecord,
+  isRawJson,
+  type Note,
+  noteOf,
+  withBuiltIns,
+} from './built-ins.ts'
 
 // How the application's values are encoded. Each batch of messages has one of these forms:
 //
@@ -16,6 +24,7 @@ import { HearsayError, messageOf } from '../common/errors.ts'
 //        "\0n" and digits             a bigint
 //        "\0f" and the number's name  NaN or an infinity
 //      An application's string that begins with \0 is escaped with a second \0.
+//      If the value has a URL or a Temporal type, a second JSON text follows: see `built-ins.ts`.
 //   3  `count` Uint8Arrays, each with its length
 //   4  a JSON array of `count` values, marked as in form 2, but without bytes
 
@@ -50,25 +59,30 @@ const emptied = [Map, Set, WeakMap, WeakSet, Promise, RegExp, Error, ArrayBuffer
 export function encodeValue(value: unknown, anyNumber = false): Encoded {
   const piece = encodePiece(value, anyNumber)
   if (piece.form === BYTES) return { form: BYTES, data: new Uint8Array(piece.data) }
-  return piece.form === MARKED_VALUES ? withAttachments(piece.text, []) : piece
+  return piece.form === MARKED_VALUES ? withAttachments(piece.text, [], []) : piece
 }
 
 /** @throws HearsayError ERR_DATA */
 export function encodePiece(value: unknown, anyNumber = false): Piece {
   if (isBytes(value)) return { form: BYTES, data: value }
   if (isPlain(value, anyNumber)) return { form: JSON_VALUES, text: textOf(value) }
-  const marks: Marks = { attached: [], count: 0, anyNumber }
+  const marks: Marks = { attached: [], notes: [], path: [], count: 0, anyNumber }
   const text = textOf(value, marks)
-  const { attached, count } = marks
-  if (count === 0) return { form: JSON_VALUES, text }
-  return attached.length === 0 ? { form: MARKED_VALUES, text } : withAttachments(text, attached)
+  const { attached, notes, count } = marks
+  if (attached.length > 0 || notes.length > 0) return withAttachments(text, attached, notes)
+  return { form: count === 0 ? JSON_VALUES : MARKED_VALUES, text }
 }
 
-function withAttachments(text: string, attached: readonly Uint8Array[]): Encoded {
+function withAttachments(
+  text: string,
+  attached: readonly Uint8Array[],
+  notes: readonly Note[],
+): Encoded {
   const writer = new ByteWriter(text.length + 64)
   writer.text(text)
   writer.uint(attached.length)
   for (const bytes of attached) writer.bytes(bytes)
+  if (notes.length > 0) writer.text(JSON.stringify(notes))
   return { form: MARKED_JSON, data: writer.take() }
 }
 
@@ -121,7 +135,8 @@ function decodeMarked(data: Uint8Array): unknown[] | undefined {
   const reader = new ByteReader(data)
   const text = reader.text(data.length)
   const attached = readByteArrays(reader, reader.count(1))
-  const value = attached && revived(parse(text), attached)
+  const notes = reader.left > 0 ? reader.text(reader.left) : undefined
+  const value = attached && revived(parse(text), attached, notes)
   return value === undefined ? undefined : [value]
 }
 
@@ -154,11 +169,13 @@ function parse(text: string): unknown {
 }
 
 /**
- * Calls `revive`, and returns undefined if the value is nested so deeply that the stack overflows.
+ * Calls `revive`, and returns undefined if the notes are malformed, or if the value is nested so
+ * deeply that the stack overflows.
  */
-function revived(value: unknown, attached: readonly Uint8Array[]): unknown {
+function revived(value: unknown, attached: readonly Uint8Array[], notes?: string): unknown {
   try {
-    return revive(value, attached)
+    const whole = revive(value, attached)
+    return notes === undefined ? whole : withBuiltIns(whole, JSON.parse(notes) as Note[])
   } catch {
     return undefined
   }
@@ -221,8 +238,12 @@ function isPlainAt(value: unknown, depth: number, anyNumber: boolean, path?: str
   if (depth > MAX_DEPTH) throw notData(value, path)
   if (!isOrdinary(value)) {
     if (isDate(value) || isBytes(value)) return false
-    if (ArrayBuffer.isView(value) || isEmptied(value)) {
+    if (ArrayBuffer.isView(value) || isEmptied(value) || isPerformanceRecord(value)) {
       throw notData(value, path)
+    }
+    if (isRawJson(value)) throw notData(value, path, 'is raw JSON')
+    if (types.isBoxedPrimitive(value) && !hasToJson(value)) {
+      return isPlainAt(value.valueOf(), depth, anyNumber, path)
     }
   }
   // Do not call `toJSON` to inspect its result here. `mark` calls it later, and it should run only
@@ -253,13 +274,13 @@ function isEmptied(value: object): boolean {
 
 /**
  * Whether JSON would lose the object's content. That is the case for any async iterable, and for an
- * object that has no enumerable fields but is iterable or inherits methods from a class.
+ * object that has no enumerable fields but is iterable, has a tag, or inherits methods from a class.
  */
 function hidesContent(value: object): boolean {
-  if (Array.isArray(value) || types.isBoxedPrimitive(value)) return false
+  if (Array.isArray(value)) return false
   if (Symbol.asyncIterator in value) return true
   if (Object.keys(value).length > 0) return false
-  if (Symbol.iterator in value) return true
+  if (Symbol.iterator in value || Symbol.toStringTag in value) return true
   // Look for methods along the prototype chain. Skip the last prototype, which is
   // `Object.prototype`, possibly that of another realm, as in Jest.
   let prototype = Object.getPrototypeOf(value) as object | null
@@ -282,11 +303,14 @@ function isOrdinary(value: object): boolean {
 }
 
 /**
- * The state of one `mark` pass: the byte arrays it has extracted, and how many values it has
- * replaced.
+ * The state of one `mark` pass: the byte arrays it has extracted, its notes on built-in values, and
+ * how many markers it has written.
  */
 interface Marks {
   readonly attached: Uint8Array[]
+  readonly notes: Note[]
+  /** The keys that lead to the current value. */
+  readonly path: (string | number)[]
   count: number
   readonly anyNumber: boolean
 }
@@ -296,22 +320,36 @@ interface Marks {
  * `JSON.stringify`, it calls `toJSON` once for each key.
  */
 function mark(given: unknown, key: string | number, marks: Marks): unknown {
-  const value = hasToJson(given) && !isBeyondJson(given) ? given.toJSON(String(key)) : given
+  const isConverted = hasToJson(given) && !isBeyondJson(given) && !isCarried(given)
+  const value = isConverted ? given.toJSON(String(key)) : given
   if (isBeyondJson(value) || (marks.anyNumber && isNotFinite(value))) {
     marks.count++
     return MARK + markOf(value, marks.attached)
   }
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map((each, index) => mark(each, index, marks))
-  if (!isOrdinary(value) && types.isBoxedPrimitive(value)) return value
+  if (Array.isArray(value)) return value.map((each, index) => markField(each, index, marks))
+  if (!isOrdinary(value)) {
+    if (types.isBoxedPrimitive(value)) return mark(value.valueOf(), key, marks)
+    if (isCarried(value)) {
+      marks.notes.push(noteOf(value, marks.path))
+      return value.toString()
+    }
+  }
   const copy: Record<string, unknown> = { ...value }
   for (const name in copy) {
     const each = copy[name]
     // Drop functions here. `JSON.stringify` omits them too, but would call one named `toJSON`.
-    const marked = typeof each === 'function' ? undefined : mark(each, name, marks)
+    const marked = typeof each === 'function' ? undefined : markField(each, name, marks)
     if (marked !== each) copy[name] = marked
   }
   return copy
+}
+
+function markField(value: unknown, key: string | number, marks: Marks): unknown {
+  marks.path.push(key)
+  const marked = mark(value, key, marks)
+  marks.path.pop()
+  return marked
 }
 
 function isBeyondJson(value: unknown): value is string | bigint | Date | Uint8Array {
@@ -366,6 +404,6 @@ function notData(value: unknown, path: readonly string[] = [], reason?: string):
   return new HearsayError(
     'ERR_DATA',
     `${where} ${reason ?? why}, which cannot be sent. ` +
-      'Only JSON values, Uint8Array, Date and bigint are supported. Nothing was sent.',
+      'Only JSON values, Uint8Array, Date, bigint, URL and the Temporal types are supported. Nothing was sent.',
   )
 }

@@ -1,4 +1,5 @@
 import { foreignClassOf } from '@hearsay/memberlist/internal'
+import { isCarried } from '../codec/built-ins.ts'
 
 /** Matches characters beyond Latin-1. V8 stores a string without them in one byte per character. */
 const WIDE = /[\u0100-\uffff]/
@@ -52,6 +53,7 @@ function ownSize(value: unknown): number {
 function partsOf(value: object): Iterable<unknown> {
   if (isBinary(value)) return []
   if (value instanceof Map || value instanceof Set || Array.isArray(value)) return value
+  if (isCarried(value)) return [value.toString()]
   const foreign = foreignClassOf(value)
   if (foreign === 'Map' || foreign === 'Set') return value as Iterable<unknown>
   const longNames = Object.keys(value).filter((name) => name.length > FIELD_NAME_LENGTH)

@@ -1,4 +1,4 @@
-import { isDeepStrictEqual } from 'node:util'
+import { isSameValue } from '../codec/built-ins.ts'
 import { sizeOf } from '../common/size.ts'
 import type { Share } from '../node/load/memory.ts'
 
@@ -52,8 +52,8 @@ export class OnlineKeys<Meta = unknown> {
   shows(key: string, by: string, meta: Meta): boolean {
     const known = this.byKey.get(key)
     if (known === undefined) return false
-    if (known.metas.size === 0) return isDeepStrictEqual(known.last, meta)
-    return known.metas.has(by) && isDeepStrictEqual(known.metas.get(by), meta)
+    if (known.metas.size === 0) return isSameValue(known.last, meta)
+    return known.metas.has(by) && isSameValue(known.metas.get(by), meta)
   }
 
   /** Adds or updates the `track` call identified by `by`. Returns whether the key is new. */

@@ -95,6 +95,15 @@ describe.each([false, true])('presence metadata, with `onDemand: %s`,', (onDeman
     expect(later.list().map(({ metas }) => metas)).toEqual([['away'], ['busy']])
   })
 
+  it('emits `update` when only a Temporal value in it changes', { tags: 'slow' }, async () => {
+    const { events, first } = await open()
+    for (const year of [2030, 2031, 2031]) {
+      first.update({ until: new Temporal.PlainDate(year, 1, 1), avatar: Buffer.of(1), note: null })
+      await network.advance(10)
+    }
+    expect(events.map(([, [{ until }]]) => until.year)).toEqual([2030, 2031])
+  })
+
   it('has one value for each track() call on a key, and keeps the last value during the grace period', {
     tags: 'slow',
   }, async () => {

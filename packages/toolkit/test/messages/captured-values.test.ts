@@ -73,5 +73,5 @@ it('objects that are really empty, or have public fields or toJSON, are still se
   }
   const empty = [{}, Object.create(null), runInNewContext('({})'), new Filter()]
   expect(copyValue(empty)).toEqual([{}, {}, {}, {}])
-  expect(copyValue([new Point(), new URL('a:b'), Object(1)])).toEqual([{ x: 1 }, 'a:b', 1])
+  expect(copyValue([new Point(), { toJSON: () => 'a' }, Object(1)])).toEqual([{ x: 1 }, 'a', 1])
 })

@@ -61,9 +61,7 @@ describe('a published value', () => {
   })
 
   it('arrives as the result of its toJSON method, if it has one', () => {
-    expect(
-      travel({ at: new URL('http://a.example/') }, { map: { toJSON: () => 1 }, n: 1n }),
-    ).toEqual([[{ at: 'http://a.example/' }], [{ map: 1, n: 1n }]])
+    expect(travel({ map: { toJSON: () => 1 }, n: 1n })).toEqual([[{ map: 1, n: 1n }]])
   })
 
   it('keeps the dates, bytes and bigints in the result of its toJSON method', async () => {
