@@ -36,6 +36,7 @@ const calls = [
   'Delete',
 ]
 const codesOfNode = [
+  'ERR_ACCESS_DENIED',
   'ERR_HTTP_REQUEST_TIMEOUT',
   'ERR_INVALID_ARG_VALUE',
   'ERR_WORKER_OUT_OF_MEMORY',

@@ -1,8 +1,9 @@
 // The packed packages in other people's build tools and processes.
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { Process, run } from '../../support/index.ts'
+import { Process, root, run } from '../../support/index.ts'
 import { slowIt, variants } from '../../support/variants.ts'
 import { createProject, deploy, hosts, manifests } from './project.ts'
 
@@ -132,5 +133,23 @@ describe('a process', () => {
     const program = "require('hearsay').joinCluster().then((cluster) => cluster.leave())"
     const options = { cwd: project, env: { HEARSAY_JOIN: '[]' } }
     expect(await run([node, ...flags, '--eval', program], options)).toContain('looks for nobody')
+  })
+
+  it("finds its neighbour under Node's permission model, with the manual's command", async () => {
+    const page = readFileSync(join(root, 'docs/guides/toolchains.md'), 'utf8')
+    const [command] = /^node --permission[^`]*(?=app\.js)/m.exec(page)
+    const program = `require('hearsay').joinCluster().then((cluster) => {
+      setInterval(() => console.log('members', cluster.members.length), 50)
+    })`
+    const line = `exec ${command.replace('node', '"$0"')} --eval "$1"`
+    const both = [1, 2].map(() => new Process(['sh', '-c', line, node, program], { cwd: project }))
+    await Promise.all(both.map((each) => each.printed('members 2')))
+  })
+
+  it('names the flags that it lacks for the temporary folder', async () => {
+    const flags = ['--permission', '--allow-net', '--allow-worker', '--allow-fs-read=.']
+    const program = start('denied', ...flags, '--eval', "require('hearsay').joinCluster()")
+    const folders = join(tmpdir(), 'hearsay-*')
+    await program.printed(`--allow-fs-read="${folders}" --allow-fs-write="${folders}"`)
   })
 })
