@@ -463,8 +463,10 @@ export class Serf implements AsyncDisposable {
    */
   private async gossipEvents(deadline: number): Promise<void> {
     const isOwed = (): boolean => this.engine.outbox.size > 0 && (this.hasPeers || this.joins > 0)
-    while (isOwed() && !this.isShutDown && globalNow() < deadline) {
-      if (!(await this.wait(Math.min(EVENTS_POLL_MS, deadline - globalNow())))) return
+    while (isOwed() && !this.isShutDown) {
+      // Read the clock once, because Node warns of a negative timeout.
+      const leftMs = deadline - globalNow()
+      if (leftMs <= 0 || !(await this.wait(Math.min(EVENTS_POLL_MS, leftMs)))) return
     }
   }
 
