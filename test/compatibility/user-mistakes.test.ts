@@ -239,6 +239,7 @@ describe('a mistake in the arguments', () => {
       [50, /an object such as { ttlMs }, not a number/],
       [{ ttl: 50 }, /Did you mean ttlMs\?/],
       [{ ifAbsent: 'true' }, /ifAbsent must be a boolean, not a string/],
+      [{ ttlMs: new Temporal.Duration() }, /ttlMs must be a number, not a Temporal.Duration/],
     ])('rejects a write with the options %j, and writes nothing', async (options, pattern) => {
       await using store = await open()
       await expect(store.put('a', bytes, options)).rejects.toMatchObject(

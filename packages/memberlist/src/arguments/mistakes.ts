@@ -143,7 +143,8 @@ function firstOf<Item>(
 function noun(kind: string): string {
   if (/^("|undefined|null|NaN)/.test(kind)) return kind
   if (kind === 'instance') return 'an object'
-  return `${/^[aeio]/i.test(kind) ? 'an' : 'a'} ${kind.split('.')[0]}`
+  // `Member.name` ends in a property, whereas `Temporal.Duration` is the name of a class.
+  return `${/^[aeio]/i.test(kind) ? 'an' : 'a'} ${kind.replace(/\.[a-z].*/, '')}`
 }
 
 const quoted = (text: string): string => JSON.stringify(withoutSecrets(text).slice(0, 50))
