@@ -158,7 +158,9 @@ const platforms: readonly Platform[] = [
 function testRunner(environment: Environment): string | undefined {
   if (environment['VITEST'] !== undefined) return 'Vitest'
   if (environment['JEST_WORKER_ID'] !== undefined) return 'Jest'
-  if (environment['NODE_TEST_CONTEXT'] !== undefined) return "Node's test runner"
+  // With `--test-isolation=none`, Node sets only the second variable.
+  const nodeTest = environment['NODE_TEST_CONTEXT'] ?? environment['NODE_TEST_WORKER_ID']
+  if (nodeTest !== undefined) return "Node's test runner"
   if (environment['NEXT_PHASE'] === 'phase-production-build') return 'next build'
   return environment['NODE_ENV'] === 'test' ? 'a test' : undefined
 }

@@ -61,6 +61,7 @@ describe('automatic discovery', () => {
       { VITEST: 'true' },
       { JEST_WORKER_ID: '1' },
       { NODE_TEST_CONTEXT: 'child' },
+      { NODE_TEST_WORKER_ID: '1' },
       { NEXT_PHASE: 'phase-production-build' },
     ]) {
       expect(settings({}, environment).discovery.by).toBe('nobody')
