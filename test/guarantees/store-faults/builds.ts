@@ -34,10 +34,7 @@ const virtualTurns: Mutation = [
 ]
 
 export async function loadBuilds(): Promise<Builds> {
-  const [today, release] = await Promise.all([
-    load(root, [virtualTurns]),
-    load(sourcesOf(LAST_RELEASE.commit)),
-  ])
+  const [today, release] = await Promise.all([load(root), load(sourcesOf(LAST_RELEASE.commit))])
   return { today, release }
 }
 
@@ -45,7 +42,7 @@ export async function loadBuilds(): Promise<Builds> {
 export type Mutation = readonly [file: string, from: string, to: string]
 
 export async function loadMutant(mutations: readonly Mutation[]): Promise<Builds> {
-  const mutant = await load(root, [virtualTurns, ...mutations])
+  const mutant = await load(root, mutations)
   return { today: mutant, release: mutant }
 }
 
@@ -81,7 +78,7 @@ async function load(checkout: string, mutations: readonly Mutation[] = []): Prom
     ],
     ['classic-level', 'export const ClassicLevel = VirtualLevel'],
   ])
-  for (const [file, from, to] of mutations) {
+  for (const [file, from, to] of [virtualTurns, ...mutations]) {
     const path = join(checkout, 'packages/kv/src', file)
     const source = readFileSync(path, 'utf8')
     if (!source.includes(from)) throw new Error(`${file} no longer contains: ${from}`)
