@@ -19,7 +19,7 @@ import { originId, writes } from './write.ts'
 const VERSION = 1
 
 /** Comparisons and handovers both send `compare`. A range of numbers for each keeps the answers apart. */
-export const FIRST_COMPARISON_REQUEST = 1
+export const FIRST_COMPARISON_REQUEST = 2 ** 41
 export const FIRST_HANDOVER_REQUEST = 2 ** 42
 /** Adding this to the number of a `compare` also asks for `copied`, `unfinished` and `awaited`. */
 export const WANTS_COPIES = 2 ** 43
