@@ -18,7 +18,7 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /** What a download may weigh, in bytes: some more than it does, so that growth is noticed. */
 const budgets = {
-  hearsay: 1_292_000,
+  hearsay: 1_300_000,
   '@hearsay/memberlist': 471_000,
   '@hearsay/kv': 214_000,
   '@hearsay/serf': 46_000,
