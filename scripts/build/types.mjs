@@ -1,7 +1,7 @@
-// Writes the types of the libraries: one file for each door, of what an application may use.
+// Writes the types of the libraries: one file for each entry point, of what an application may use.
 //   node scripts/build/types.mjs
 // It reads the declarations that `tsc -b` left in dist/types. What is written is understood by every
-// TypeScript from 5.0 on, which scripts/packages/test-tarballs.mjs tries.
+// TypeScript from 5.6 on, which scripts/packages/test-tarballs.mjs tries.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { basename, join } from 'node:path'
@@ -50,37 +50,22 @@ function writeModuleTypes(name) {
 const ownDeclarations = {
   name: 'own-declarations',
   resolveId(id) {
-    const [, name, door = 'index'] = /^@hearsay\/([a-z]+)(?:\/(.+))?$/.exec(id) ?? []
-    return name === undefined ? null : join(root, 'packages', name, 'dist/types', `${door}.d.ts`)
+    const [, name, entry = 'index'] = /^@hearsay\/([a-z]+)(?:\/(.+))?$/.exec(id) ?? []
+    return name === undefined ? null : join(root, 'packages', name, 'dist/types', `${entry}.d.ts`)
   },
 }
-
-/** As `lib.esnext.disposable.d.ts` has it, which not every project includes, and TypeScript 5.0 has not. */
-const disposables = `declare global {
-  interface SymbolConstructor {
-    readonly dispose: unique symbol
-    readonly asyncDispose: unique symbol
-  }
-  interface Disposable {
-    [Symbol.dispose](): void
-  }
-  interface AsyncDisposable {
-    [Symbol.asyncDispose](): PromiseLike<void>
-  }
-}
-`
 
 /** What the declarations take for granted. */
 const ambient = {
   name: 'ambient',
   renderChunk(given) {
-    // Before TypeScript 5.6 the first has one type parameter, and before 5.7 the second has none.
-    const code = given
-      .replace(/\b(AsyncIterableIterator<.+), undefined>/g, '$1>')
-      .replaceAll('Uint8Array<ArrayBufferLike>', 'Uint8Array')
+    // Before TypeScript 5.7, `Uint8Array` has no type parameter.
+    const code = given.replaceAll('Uint8Array<ArrayBufferLike>', 'Uint8Array')
     const needsNode = [...code.matchAll(/^import .*'(.+)'/gm)].some(([, id]) => isBuiltin(id))
     const node = needsNode ? '/// <reference types="node" />\n' : ''
-    return node + code + (/\b(Disposable|AsyncDisposable)\b/.test(code) ? disposables : '')
+    const needsDisposable = /\b(Disposable|AsyncDisposable)\b/.test(code)
+    const disposable = needsDisposable ? '/// <reference lib="esnext.disposable" />\n' : ''
+    return node + disposable + code
   },
 }
 

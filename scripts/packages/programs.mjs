@@ -38,8 +38,8 @@ function programs(folder) {
     ['no Next.js, or one that is too new', () => complaint(folder, node, ['no-next.cjs'])],
     ['three processes, by require', () => threeForget(folder, node, ['cache.cjs'])],
     [
-      'three processes, compiled by TypeScript 5.0 under node10',
-      () => threeForget(folder, node, ['built-5.0-node10/cache.js']),
+      'three processes, compiled by TypeScript 5.6 under node10',
+      () => threeForget(folder, node, ['built-5.6-node10/cache.js']),
     ],
     ['three processes, a CommonJS bundle by esbuild', bundle('cjs', 'shop.cjs')],
     ['three processes, a module bundle by esbuild', bundle('esm', 'shop.mjs')],

@@ -6,8 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { root } from './tarballs.mjs'
 
-/** Vitest 5 refuses the old types of Node below. The suite `runners` has that release. */
-const tools = ['esbuild@0.28', 'jest@30', 'vitest@4']
+const tools = ['esbuild@0.28', 'jest@30', 'vitest@5', '@types/node@26']
 
 const projects = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
 process.on('exit', () => rmSync(projects, { recursive: true, force: true }))
@@ -26,8 +25,6 @@ export function install(tarballs, compilers) {
   npmInstall(folder, [
     ...tarballs.map(({ file }) => file),
     ...tools,
-    // TypeScript 5.0 cannot read the types of Node 26. The check `entry-types` uses those.
-    '@types/node@20.17.16',
     ...compilers.map((version) => `typescript-${version}@npm:typescript@~${version}.0`),
   ])
   return folder

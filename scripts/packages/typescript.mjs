@@ -2,12 +2,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { complaint } from './project.mjs'
 
-const versions = ['5.0', '5.1', '5.2', '5.3', '5.4', '5.5', '5.6', '5.7', '5.8', '5.9', '6.0']
+const versions = ['5.6', '5.7', '5.8', '5.9', '6.0']
 const modules = { node10: 'commonjs', node16: 'node16', nodenext: 'nodenext', bundler: 'esnext' }
 
 /** Releases of the compiler, each with the ways to find a module that are tried with it. In short: the ends. */
 export function compilers(isShort) {
-  if (isShort) return { '5.0': ['node10'], 7.1: ['nodenext'] }
+  if (isShort) return { 5.6: ['node10'], 7.1: ['nodenext'] }
   const all = Object.fromEntries(versions.map((version) => [version, Object.keys(modules)]))
   // TypeScript 7 no longer has `node10`.
   return { ...all, 7.1: ['node16', 'nodenext', 'bundler'] }
