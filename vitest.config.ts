@@ -28,8 +28,8 @@ export default defineConfig({
     })),
   },
   test: {
-    // Node imports the sources through our loader, which is faster than Vite but has no `vi.mock`.
-    // Coverage goes through Vite, because Vitest counts more as covered with our loader.
+    // Node's own loader imports the sources. It is faster than Vite but has no `vi.mock`.
+    // Coverage goes through Vite, because Vitest counts more as covered with Node's loader.
     experimental: { viteModuleRunner: process.argv.includes('--coverage'), nodeLoader: false },
     execArgv: ['--import', new URL('scripts/typescript.mjs', import.meta.url).href],
     setupFiles: ['test/support/property-seed.ts', 'test/support/runner/warnings.ts'],

@@ -29,16 +29,16 @@ export interface ProcessOptions {
 // biome-ignore lint/suspicious/noExplicitAny: tests read events without declaring them
 export type ProcessEvent = Record<string, any> // eslint-disable-line @typescript-eslint/no-explicit-any
 
-/** The flags that let Node.js run TypeScript, with our packages taken from their sources. */
+/** The flags that make Node.js take our packages from their sources. */
 export const ON_SOURCES = [
   '--import',
   new URL('../../scripts/typescript.mjs', import.meta.url).href,
 ]
 
-/** The flags that let Node.js run TypeScript on the built packages, which start much faster. */
+/** The flags for a TypeScript program on the built packages. It starts faster with a compile cache. */
 export const ON_BUILD = [
   '--import',
-  new URL('../../scripts/typescript-built.mjs', import.meta.url).href,
+  new URL('../../scripts/compile-cache.mjs', import.meta.url).href,
 ]
 
 const INHERITED = /^(PATH|HOME|TMPDIR|TEMP|TMP|SYSTEMROOT)$/i

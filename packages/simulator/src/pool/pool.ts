@@ -119,8 +119,8 @@ export function workerFile(path: string, from: string): URL {
 }
 
 /**
- * Starts a worker thread. When running from source, the thread must also be able to load
- * TypeScript.
+ * Starts a worker thread. When running from source, the thread must also resolve our packages to
+ * their sources.
  */
 function startWorker(
   file: URL,

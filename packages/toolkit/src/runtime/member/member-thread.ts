@@ -115,7 +115,7 @@ function startWorker(counters: SharedCounters): Worker {
     Reflect.construct(Worker, [entry, { name: 'hearsay', ...options }])
   const program = workerProgram()
   // When running from source, the worker must inherit this process's flags, because one of them
-  // loads TypeScript.
+  // resolves our packages to their sources.
   if (typeof program !== 'string') return start(program, { workerData: counters })
   return start(LOADER, {
     eval: true,
