@@ -1,19 +1,18 @@
 // Builds all that a package is published with: its JavaScript, its types, the page, the licence.
 //   node scripts/build.mjs
 // `npm pack` and `npm publish` run it by themselves.
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { copyFileSync, cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { buildDashboard } from './build/dashboard.mjs'
+import { writeRootManifest } from './build/root-manifest.mjs'
 import { buildTypes } from './build/types.mjs'
 import { buildJavaScript, libraries, published } from './javascript.mjs'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
+const root = join(import.meta.dirname, '..')
 
 console.error('Building the packages …')
-const writeManifest = ['--import', './scripts/typescript.mjs', 'scripts/build/root-manifest.ts']
-execFileSync(process.execPath, writeManifest, { cwd: root })
+writeRootManifest()
 await buildJavaScript()
 await buildDashboard()
 // Without the files of earlier pages, whose names differ: they would be published, too.

@@ -1,0 +1,1 @@
+export function rootManifest(): Readonly<Record<string, unknown>>
