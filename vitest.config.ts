@@ -1,12 +1,10 @@
 import { availableParallelism } from 'node:os'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { parseCLI } from 'vitest/node'
 import { sources } from './scripts/typescript-hooks.mjs'
 import { BriefReporter } from './test/support/runner/reporter.ts'
 import { filesOf, tags, testsOf } from './test/support/runner/tags.ts'
-
-const source = (path: string) => fileURLToPath(new URL(path, import.meta.url))
 
 /** What others left to be collected would count. */
 const measuresMemory = ['packages/memberlist/test/core/memory.test.ts']
@@ -23,8 +21,8 @@ const select = isQuick || hasProject ? testsOf : filesOf
 export default defineConfig({
   resolve: {
     alias: [...sources].map(([name, path]) => ({
-      find: new RegExp(`^${name}$`),
-      replacement: source(`scripts/${path}`),
+      find: new RegExp(`^${RegExp.escape(name)}$`),
+      replacement: join(import.meta.dirname, 'scripts', path),
     })),
   },
   test: {

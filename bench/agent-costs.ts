@@ -2,8 +2,8 @@
 //   npm run bench -- agent-costs
 import { execFile, spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { startAgents } from './support/agents.mjs'
 import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
@@ -12,7 +12,7 @@ import { inTurns } from './support/turns.ts'
 const TITLE = 'An idle agent and its command line'
 const SETTLE_MS = 15_000
 const SERF_RPC = '-rpc-addr=127.0.0.1:17373'
-const hearsay = fileURLToPath(new URL('../packages/agent/bin/hearsay.js', import.meta.url))
+const hearsay = join(import.meta.dirname, '../packages/agent/bin/hearsay.js')
 const run = promisify(execFile)
 
 const flags = readFlags(TITLE, {

@@ -6,10 +6,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 
-const command = fileURLToPath(new URL('../packages/agent/bin/hearsay.js', import.meta.url))
+const command = join(import.meta.dirname, '../packages/agent/bin/hearsay.js')
 const { values } = parseArgs({ options: { keys: { type: 'string', default: '100000' } } })
 const keys = Number(values.keys)
 const idleMs = 20_000

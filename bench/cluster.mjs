@@ -2,8 +2,8 @@
 //   npm run bench -- cluster
 //   npm run bench -- cluster --members 1000 --go 0 --rest 600
 import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { Process } from './support/process.mjs'
 import { median, progress, Report, readFlags, whole } from './support/report.mjs'
 
@@ -149,7 +149,7 @@ function show() {
 }
 
 function showSimulated() {
-  const program = fileURLToPath(new URL('support/simulate.mjs', import.meta.url))
+  const program = join(import.meta.dirname, 'support/simulate.mjs')
   const rows = SIMULATED_SIZES.map((nodes) => {
     progress(`${nodes} members in the simulator`)
     const times = Array.from({ length: flags.simulated }, (_, index) => {

@@ -5,10 +5,10 @@
 //   npm run bench -- --publish                  those with figures in the manual, which it updates
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
-const results = `${root}.cache/bench`
+const root = join(import.meta.dirname, '..')
+const results = join(root, '.cache/bench')
 const loader = new URL('../scripts/typescript.mjs', import.meta.url).href
 /** Those whose tables in the manual are written by `--publish`. */
 const published = [
@@ -63,7 +63,7 @@ mkdirSync(results, { recursive: true })
 const failed = (wanted.length > 0 ? wanted : isPublishing ? published : all).filter((name) => {
   console.log(`\n${'='.repeat(100)}\n`)
   const flags = ['--json', `${results}/${name}.json`, ...forwarded]
-  const path = `${root}bench/${name}`
+  const path = join(root, 'bench', name)
   // Figures of an earlier run must not pass for those of one that fails.
   rmSync(`${results}/${name}.json`, { force: true })
   const program = existsSync(`${path}.ts`) ? ['--import', loader, `${path}.ts`] : [`${path}.mjs`]
@@ -71,7 +71,7 @@ const failed = (wanted.length > 0 ? wanted : isPublishing ? published : all).fil
   if (!succeeds(...program, ...flags)) return true
   console.log(`${name} took ${Math.round((performance.now() - startedAt) / 1_000)} s.`)
   // At once, so that a later benchmark that fails or is interrupted takes nothing with it.
-  return isPublishing && !succeeds('--import', loader, `${root}bench/publish.ts`, name)
+  return isPublishing && !succeeds('--import', loader, join(root, 'bench/publish.ts'), name)
 })
 if (failed.length > 0) {
   console.error(`Failed: ${failed.join(', ')}`)

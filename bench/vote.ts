@@ -1,7 +1,7 @@
 // What a claim and a lock cost on the peers, by the number of acceptors.
 //   npm run bench -- vote
 //   npm run bench -- vote --processes 9 --library OTHER_CHECKOUT/packages/toolkit/dist
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { withCleanup } from '../test/support/cleanup.ts'
 import { type Child, cpuOf, nowMs, startChild } from './support/child.mjs'
 import { median, progress, Report, readFlags, whole } from './support/report.mjs'
@@ -22,7 +22,7 @@ const report = new Report(TITLE, flags, {
   load: 'every process makes one call after another, each with a new key or a lock of its own',
   figures: `medians of ${flags.turns} runs. The CPU time is that of all processes together`,
 })
-const library = fileURLToPath(new URL('../packages/toolkit/dist', import.meta.url))
+const library = join(import.meta.dirname, '../packages/toolkit/dist')
 const half = Math.ceil(flags.processes / 2)
 const candidates: Candidate[] = [
   { name: '`minimum: 1`', library, minimum: 1 },

@@ -4,12 +4,10 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { statSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { Peer } from '../test/compatibility/interop/support/peer.ts'
 
-const path = fileURLToPath(
-  new URL('../packages/memberlist/test/fixtures/capture.pcap', import.meta.url),
-)
+const path = join(import.meta.dirname, '../packages/memberlist/test/fixtures/capture.pcap')
 const MAX_BYTES = 60_000
 const base64 = (text) => Buffer.from(text).toString('base64')
 const config = {

@@ -4,9 +4,7 @@
 // the table of docs/operations/tuning.md instead. Needs Go.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 
-const here = fileURLToPath(new URL('.', import.meta.url))
 const read = (path) => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8')
 
 const rows = new Map()
@@ -27,7 +25,10 @@ for (const [, setting, field] of fields) {
   rows.set(`Config.${field}`, setting)
 }
 
-const printed = execFileSync('go', ['run', './exports'], { cwd: here, encoding: 'utf8' })
+const printed = execFileSync('go', ['run', './exports'], {
+  cwd: import.meta.dirname,
+  encoding: 'utf8',
+})
 const exported = printed.trim().split('\n')
 const names = new Set(exported.map((line) => line.split(' ')[1]))
 for (const line of exported) {

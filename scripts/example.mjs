@@ -1,10 +1,10 @@
 // `npm run example NAME`: runs one of examples/ on the sources, without a build.
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import './setup.mjs'
 
-const folder = fileURLToPath(new URL('../examples/', import.meta.url))
+const folder = join(import.meta.dirname, '../examples/')
 const [name, ...given] = process.argv.slice(2)
 const program = `${folder}${name}/main.ts`
 

@@ -1,6 +1,6 @@
 // `npm start`: installs and builds what is missing, then brings up three agents with a live table.
 // One process from npm's point of view, so that a signal to npm reaches the cluster.
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import './setup.mjs'
 import { buildDashboard } from './build/dashboard.mjs'
 
@@ -15,7 +15,7 @@ try {
 }
 
 const given = process.argv.slice(2)
-const command = fileURLToPath(new URL('../packages/agent/bin/hearsay.js', import.meta.url))
+const command = join(import.meta.dirname, '../packages/agent/bin/hearsay.js')
 const nodes = given.includes('--nodes') ? [] : ['--nodes', '3']
 // As if the command itself had been called: it starts its agents the way it was started.
 process.argv.splice(1, process.argv.length - 1, command, 'cluster', ...nodes, ...given)

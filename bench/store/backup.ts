@@ -1,7 +1,7 @@
 // Backup, restore and restart of one member with many keys, beside etcd's.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { freePort } from '../support/peers.mjs'
@@ -85,9 +85,8 @@ export async function backupTable(
     for (const [name, contender] of Object.entries({ hearsay, etcd })) {
       const title = `${whole(keys)} keys, ${name}`
       progress(`backup and restart of ${title}`)
-      const own = mkdtempSync(join(folder, 'backup-'))
-      const cells = await measure(contender, own, keys)
-      rmSync(own, { recursive: true })
+      using own = mkdtempDisposableSync(join(folder, 'backup-'))
+      const cells = await measure(contender, own.path, keys)
       head.push(title)
       for (const [place, row] of rows.entries()) row.push(cells.at(place) ?? '')
     }

@@ -1,7 +1,7 @@
 // One second of load from wrk, and the CPU time that the server's processes took for it.
 import { execFile } from 'node:child_process'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { cpuSeconds } from '../support/peers.mjs'
 import type { Call } from './calls.ts'
@@ -21,7 +21,7 @@ export interface Turn {
   readonly p99Ms: number
 }
 
-const SCRIPT = fileURLToPath(new URL('load.lua', import.meta.url))
+const SCRIPT = join(import.meta.dirname, 'load.lua')
 /** Replication goes on after the last answer, and belongs to the cost. */
 const SETTLE_MS = 100
 let seed = 0

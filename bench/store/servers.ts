@@ -4,7 +4,6 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { startAgents } from '../support/agents.mjs'
 import { freePort } from '../support/peers.mjs'
 import { type Call, calls, send, VALUE } from './calls.ts'
@@ -25,7 +24,7 @@ export interface Store extends Server {
 
 const MEMBERS = 3
 const START_MS = 60_000
-export const at = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url))
+export const at = (path: string): string => join(import.meta.dirname, '../..', path)
 
 /** @param folder for data directories; without it, the agents keep their keys in memory */
 export async function startHearsay(folder?: string, count = MEMBERS): Promise<Store> {

@@ -1,14 +1,14 @@
 // Agents as processes of their own, as a user starts them, joined with each other.
 import { execFileSync, spawn } from 'node:child_process'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-const program = `${root}packages/agent/bin/hearsay.js`
+const root = join(import.meta.dirname, '../..')
+const program = join(root, 'packages/agent/bin/hearsay.js')
 
 export function buildAgent() {
-  execFileSync(process.execPath, [`${root}scripts/javascript.mjs`], { stdio: 'inherit' })
+  execFileSync(process.execPath, [join(root, 'scripts/javascript.mjs')], { stdio: 'inherit' })
 }
 
 /**

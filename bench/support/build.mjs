@@ -2,9 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 
-const at = (path) => fileURLToPath(new URL(path, import.meta.url))
+const at = (path) => join(import.meta.dirname, path)
 const root = at('../..')
 
 /** The path of the Go program. */

@@ -3,12 +3,11 @@ import { execFileSync, spawn } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { find, install } from '../../scripts/testing/debian.mjs'
 import { freePort } from '../../scripts/testing/free-port.mjs'
 
 const NATS = 'github.com/nats-io/nats-server/v2@v2.15.3'
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 const folder = join(root, '.cache/bench/peers')
 
 const servers = []

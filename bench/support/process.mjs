@@ -1,11 +1,11 @@
 // A process under measurement, or one that measures: a JSON object a line each way.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { buildGo, buildLibrary } from './build.mjs'
 
-const nodeProgram = fileURLToPath(new URL('member.mjs', import.meta.url))
+const nodeProgram = join(import.meta.dirname, 'member.mjs')
 
 export class Process {
   #child

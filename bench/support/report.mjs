@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, release, totalmem } from 'node:os'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 
 const common = {
   json: { type: 'string', meaning: 'file to write all figures to' },
@@ -124,7 +124,7 @@ function machine() {
     system: release(),
     node: process.version,
     go: goVersion(),
-    memberlist: /memberlist (v\S+)/.exec(readFileSync(`${root}/bench/go/go.mod`, 'utf8'))[1],
+    memberlist: /memberlist (v\S+)/.exec(readFileSync(join(root, 'bench/go/go.mod'), 'utf8'))[1],
     loadAtStart: load(),
   }
 }

@@ -1,10 +1,10 @@
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { until } from '../../test/support/until.ts'
 import { KEY, type Site, startAt } from './line.ts'
 
-const program = fileURLToPath(new URL('../../packages/agent/bin/hearsay.js', import.meta.url))
+const program = join(import.meta.dirname, '../../packages/agent/bin/hearsay.js')
 const PATIENCE_MS = 300_000
 
 let agents = 0

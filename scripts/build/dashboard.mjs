@@ -2,9 +2,8 @@
 //   node scripts/build/dashboard.mjs [--force]
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 
-const folder = fileURLToPath(new URL('../../packages/dashboard', import.meta.url))
+const folder = join(import.meta.dirname, '../../packages/dashboard')
 /** What the page is made of; the lock file stands for the libraries in it. */
 const sources = [
   ...['src', 'public', 'index.html', 'vite.config.mjs', 'compressed.mjs'],
@@ -33,6 +32,6 @@ function newestIn(path) {
   return Math.max(status.mtimeMs, ...names.map((name) => statSync(join(path, name)).mtimeMs))
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   await buildDashboard({ force: process.argv.includes('--force') })
 }

@@ -5,12 +5,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { basename, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { rollup } from 'rollup'
 import { dts } from 'rollup-plugin-dts'
 import { entriesOf, isInstalledWith, libraries, manifest } from '../javascript.mjs'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 
 export async function buildTypes() {
   for (const name of libraries) {
@@ -91,4 +90,4 @@ function typesOnly(name) {
   }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await buildTypes()
+if (import.meta.main) await buildTypes()

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { published } from '../javascript.mjs'
 import { add, outcome, root, run, tool } from './commands.mjs'
@@ -29,11 +29,8 @@ export async function builtPackages() {
 }
 
 function builtFiles() {
-  return published.flatMap((name) => {
-    const folder = join(root, 'packages', name, 'dist')
-    const scripts = readdirSync(folder, { recursive: true }).filter((file) => /\.c?js$/.test(file))
-    return scripts.map((file) => join(folder, file))
-  })
+  const patterns = published.map((name) => `packages/${name}/dist/**/*.{js,cjs}`)
+  return globSync(patterns, { cwd: root }).map((file) => join(root, file))
 }
 
 /**

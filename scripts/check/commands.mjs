@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 
-export const root = fileURLToPath(new URL('../..', import.meta.url))
+export const root = join(import.meta.dirname, '../..')
 
 /** No suite may hold up the others for ever. */
 const TIMEOUT_MS = Number(process.env.CHECK_TIMEOUT_MINUTES ?? 30) * 60_000

@@ -5,17 +5,8 @@
 // begins a program; the blocks after it that import nothing belong to the same program.
 // A program must finish its last statement, unless the line above its first block is <!-- endless -->.
 import { spawn } from 'node:child_process'
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { add, outcome, root, run } from './commands.mjs'
 
 /** The time in which a program must finish its last statement, even on a busy machine. */
@@ -32,14 +23,10 @@ const compiler = join(root, 'node_modules/@typescript/native/bin/tsc')
 
 /** Every document with code for users: those at the root, of the packages, and in `docs`. */
 function pages() {
-  const inDocs = readdirSync(join(root, 'docs'), { recursive: true }).map((file) => `docs/${file}`)
-  const ofPackages = readdirSync(join(root, 'packages')).map((name) => `packages/${name}/README.md`)
-  const all = [...readdirSync(root), ...ofPackages, ...inDocs]
+  const patterns = ['*.md', 'packages/*/README.md', 'docs/**/*.md']
   // The generated reference shows signatures, not programs.
-  return all
-    .filter((file) => !/^docs\/api\b/.test(file))
-    .filter((file) => file.endsWith('.md') && existsSync(join(root, file)))
-    .map((file) => file.replaceAll('\\', '/'))
+  const files = globSync(patterns, { cwd: root, exclude: ['docs/api/**'] })
+  return files.map((file) => file.replaceAll('\\', '/')).sort()
 }
 
 /** The programs of a page, each with the line at which it begins. */
@@ -160,7 +147,7 @@ export async function documents(chosen = pages()) {
   })
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const chosen = process.argv.slice(2)
   const result = await documents(chosen.length > 0 ? chosen : undefined)
   console.log(result.failed === 0 ? 'All programs work.' : 'The messages above say what fails.')

@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { IS_ALL } from '../../test/support/variants.ts'
@@ -71,11 +71,10 @@ async function buildAndRun(folder, isStandalone, application, ...flags) {
 
 /** Whether the standalone output can load the drivers away from the project, as in an image. */
 async function hasDrivers(folder) {
-  const image = mkdtempSync(join(tmpdir(), 'hearsay-image-'))
-  cpSync(join(folder, '.next/standalone'), image, { recursive: true, verbatimSymlinks: true })
+  using image = mkdtempDisposableSync(join(tmpdir(), 'hearsay-image-'))
+  cpSync(join(folder, '.next/standalone'), image.path, { recursive: true, verbatimSymlinks: true })
   const requires = drivers.flatMap((name) => ['--require', name])
-  const { code } = await run(process.execPath, [...requires, '--eval', '0'], { cwd: image })
-  rmSync(image, { recursive: true })
+  const { code } = await run(process.execPath, [...requires, '--eval', '0'], { cwd: image.path })
   return code === 0
 }
 

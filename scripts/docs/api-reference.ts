@@ -1,7 +1,6 @@
 // Writes the API reference with TypeDoc: one page for each entry point that users may import.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import {
   Application,
   type DeclarationReflection,
@@ -15,7 +14,7 @@ import {
 import type { PluginOptions } from 'typedoc-plugin-markdown'
 import { gapsInOptions } from './option-texts.ts'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 
 export const apiFolder = join(root, 'docs/api')
 
@@ -136,4 +135,4 @@ export async function writeApiReference(out: string = apiFolder): Promise<void> 
   if (gaps.length > 0) throw new Error(`The API reference is incomplete:\n${gaps.join('\n')}`)
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) await writeApiReference(process.argv[2])
+if (import.meta.main) await writeApiReference(process.argv[2])

@@ -1,6 +1,5 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { defaultKvSettings, kvLimits } from '@hearsay/kv'
 import { lan, limits } from '@hearsay/memberlist'
 import { linkLimits } from '@hearsay/memberlist/links'
@@ -68,7 +67,7 @@ export function halfSourced(document: string): string[] {
 
 /** Every document for users: those at the root, in `docs` and its folders, and the packages' own. */
 export function documentPaths(): string[] {
-  const root = fileURLToPath(new URL('../..', import.meta.url))
+  const root = join(import.meta.dirname, '../..')
   const packages = readdirSync(join(root, 'packages')).map((name) => `packages/${name}`)
   const besideCode = [
     'bench',

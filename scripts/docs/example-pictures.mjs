@@ -4,12 +4,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { terminalPicture } from './terminal-svg.mjs'
 
-const path = (name) => fileURLToPath(new URL(`../../${name}`, import.meta.url))
+const path = (name) => join(import.meta.dirname, '../..', name)
 const EXAMPLE = 'npm run example '
 /** One that goes on has started when it has written something, and then nothing for so long. */
 const SETTLED_MS = 1_500

@@ -1,15 +1,14 @@
 // Runs the toolkit's program of README.md in three processes, and draws what each wrote, and
 // when, as docs/images/three-processes.svg: `node scripts/docs/recording.mjs`, after `npm run build`.
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { terminalPicture } from './terminal-svg.mjs'
 
-const path = (name) => fileURLToPath(new URL(`../../${name}`, import.meta.url))
+const path = (name) => join(import.meta.dirname, '../..', name)
 
 const COLUMNS = 42
 const ROWS = 16
@@ -25,8 +24,8 @@ async function record() {
   writeFileSync(join(folder, 'hello.mjs'), program)
   writeFileSync(join(folder, 'package.json'), '{ "name": "shop" }')
   // Processes find each other through files there: these three meet nobody else.
-  const meetingPlace = mkdtempSync(join(tmpdir(), 'recording-'))
-  const env = { PATH: process.env.PATH, TMPDIR: meetingPlace }
+  using meetingPlace = mkdtempDisposableSync(join(tmpdir(), 'recording-'))
+  const env = { PATH: process.env.PATH, TMPDIR: meetingPlace.path }
 
   const startedAt = performance.now()
   const screens = [[], [], []]
@@ -46,7 +45,6 @@ async function record() {
   }
   while (screens.every((screen) => screen.length < ROWS)) await sleep(50)
   for (const child of children) child.kill('SIGKILL')
-  rmSync(meetingPlace, { recursive: true })
   return screens
 }
 

@@ -2,11 +2,11 @@
 // `npm run docs`, since it simulates for minutes.
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 
-const program = fileURLToPath(new URL('../../packages/agent/bin/hearsay.js', import.meta.url))
-const page = fileURLToPath(new URL('../../docs/operations/simulator.md', import.meta.url))
+const program = join(import.meta.dirname, '../../packages/agent/bin/hearsay.js')
+const page = join(import.meta.dirname, '../../docs/operations/simulator.md')
 const block = /```text\n\$ hearsay (sim [^\n]+)\n[\s\S]*?```/g
 
 /** The page as it is, and with every output in it as the commands print it today: their seeds are in them. */
@@ -25,7 +25,7 @@ export async function simulatorPage() {
   return { shown, today }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const { today } = await simulatorPage()
   writeFileSync(page, today)
 }

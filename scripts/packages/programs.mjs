@@ -3,12 +3,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { complaint, emptyProject } from './project.mjs'
 
 const WITHIN_MS = 90_000
 
-const self = fileURLToPath(import.meta.url)
 /** In a user namespace, the real root could no longer enter another user's home. */
 const ownRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
 const OWN_NETWORK = [...ownRoot, '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
@@ -18,7 +16,8 @@ export function isolatedPrograms(folder) {
   if (spawnSync('unshare', [...OWN_NETWORK, 'true']).status !== 0) return programs(folder)
   return programs(folder).map(([what]) => [
     what,
-    () => complaint(folder, 'unshare', [...OWN_NETWORK, process.execPath, self, what]),
+    () =>
+      complaint(folder, 'unshare', [...OWN_NETWORK, process.execPath, import.meta.filename, what]),
   ])
 }
 
@@ -94,7 +93,7 @@ function start(folder, command, args) {
   return { child, closed, outcome }
 }
 
-if (process.argv[1] === self) {
+if (import.meta.main) {
   const problem = await new Map(programs(process.cwd())).get(process.argv[2])()
   process.stderr.write(problem)
   process.exitCode = problem === '' ? 0 : 1

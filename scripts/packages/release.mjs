@@ -5,10 +5,9 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 const steps = ['major', 'minor', 'patch']
 
 const { values, positionals } = parseArgs({
@@ -59,7 +58,7 @@ function manifestsAt(version) {
 /** The other files that name the version: the command, the root package, and install steps. */
 function mentionsAt(current, version) {
   const before = `(hearsay[a-z-]*[-:]|const version = '|^  "version": ")`
-  const mention = new RegExp(before + current.replaceAll('.', '\\.'), 'gm')
+  const mention = new RegExp(before + RegExp.escape(current), 'gm')
   const places = ['*.md', 'deploy/*.yaml', 'package.json', 'packages/agent/src/version.ts']
   return git('ls-files', ...places, ':!CHANGELOG.md', ':!*upgrading.md')
     .split('\n')

@@ -4,17 +4,16 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs'
 import { basename, join, posix } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { published } from '../javascript.mjs'
 
-export const root = fileURLToPath(new URL('../..', import.meta.url))
+export const root = join(import.meta.dirname, '../..')
 
 /** What a download may weigh, in bytes: some more than it does, so that growth is noticed. */
 const budgets = {
@@ -31,10 +30,10 @@ export function pack() {
   const folder = join(root, 'dist')
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
-  const copies = mkdtempSync(join(folder, 'copies-'))
-  for (const name of published) copyToPack(name, join(copies, name))
+  using copies = mkdtempDisposableSync(join(folder, 'copies-'))
+  for (const name of published) copyToPack(name, join(copies.path, name))
   // The paths are relative because the shell of Windows would split one that has a space.
-  const names = published.map((name) => `./${basename(copies)}/${name}`)
+  const names = published.map((name) => `./${basename(copies.path)}/${name}`)
   const { status, stdout, stderr } = spawnSync(
     'npm',
     ['pack', ...names, '--ignore-scripts', '--json'],
@@ -44,7 +43,6 @@ export function pack() {
       shell: process.platform === 'win32',
     },
   )
-  rmSync(copies, { recursive: true })
   if (status !== 0) throw new Error(`npm pack failed: ${stderr}`)
   const packed = JSON.parse(stdout)
   // A list, or an object by name in later releases of npm.
@@ -126,6 +124,6 @@ function readManifest(name) {
   throw new Error(`No folder of packages/ has the package ${name}.`)
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   for (const { file } of pack()) console.log(file)
 }

@@ -1,11 +1,11 @@
 // Writes the site's pages on commands, metrics and HTTP out of the source:
 //   node --import ./scripts/typescript.mjs site/generate/main.ts
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { agentPages } from './agent.ts'
 import { commandPage } from './commands.ts'
 
-const folder = fileURLToPath(new URL('../reference/', import.meta.url))
+const folder = join(import.meta.dirname, '../reference/')
 
 function write(page: string, title: string, paragraphs: readonly string[]): void {
   writeFileSync(`${folder}${page}.md`, `# ${title}\n\n${paragraphs.join('\n\n')}\n`)

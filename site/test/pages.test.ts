@@ -2,13 +2,12 @@ import { createReadStream, existsSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { extname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { Pages, violations } from '../../packages/dashboard/browser/pages.ts'
 import { IS_ALL } from '../../test/support/variants.ts'
 
-const site = fileURLToPath(new URL('../dist', import.meta.url))
+const site = join(import.meta.dirname, '../dist')
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript',

@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Machine, type Program } from '../../packages/toolkit/test/support/processes.ts'
 import { freePort } from '../../scripts/testing/free-port.mjs'
 
-const path = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url))
+const path = (name: string): string => join(import.meta.dirname, '../..', name)
 
 /** The programs on a page. */
 function programsOf(page: string): string[] {

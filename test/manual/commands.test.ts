@@ -2,7 +2,6 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { commands, groups, loadCommands } from '../../packages/agent/src/cli/commands/all.ts'
 import { planOf } from '../../packages/agent/src/cli/sim/plan.ts'
@@ -10,7 +9,7 @@ import { run } from '../../packages/agent/test/commands/run.ts'
 import { documentPaths } from '../../scripts/docs/bounds.ts'
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 const read = (path: string): string => readFileSync(path, 'utf8')
 const all = (text: string, pattern: RegExp): string[] =>
   Array.from(text.matchAll(pattern), (match) => match.at(-1))

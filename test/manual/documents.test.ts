@@ -1,13 +1,12 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { commands } from '../../packages/agent/src/cli/commands/all.ts'
 import { documentPaths, halfSourced, withBounds } from '../../scripts/docs/bounds.ts'
 import { tuningDocuments, withSettingsTable } from '../../scripts/docs/settings-table.ts'
 import { settingsType, settingsTypeFile } from '../../scripts/docs/settings-type.ts'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 const documents = documentPaths().map((path) => relative(root, path).replaceAll('\\', '/'))

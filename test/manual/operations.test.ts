@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { Metrics } from '../../packages/agent/src/daemon/metrics/metrics.ts'
 import { FakeMemberlist } from '../../packages/agent/test/fakes/fake-memberlist.ts'
@@ -12,7 +11,7 @@ import {
 } from '../../packages/memberlist/src/index.ts'
 import { needs } from '../support/platform.ts'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 /** What there is beside the refusals. */

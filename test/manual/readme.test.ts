@@ -2,13 +2,12 @@
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { runOnSources } from '../../packages/memberlist/test/shell/programs.ts'
 import { Machine, MEMBER } from '../../packages/toolkit/test/support/processes.ts'
 import { needs } from '../support/platform.ts'
 
-const path = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url))
+const path = (name: string): string => join(import.meta.dirname, '../..', name)
 
 /** The programs in a document. */
 const programsOf = (document: string): string[] =>

@@ -1,4 +1,4 @@
-import { basename } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Process, type ProcessEvent, type ProcessOptions } from './process.ts'
 
@@ -19,7 +19,7 @@ type Untyped = Record<string, (...args: any[]) => any> // eslint-disable-line @t
 type ArgumentsOf<Export> = Export extends (...args: infer Args) => unknown ? Args : never
 type ResultOf<Export> = Export extends (...args: never[]) => infer Result ? Awaited<Result> : never
 
-const SERVE = fileURLToPath(new URL('programs/serve.mjs', import.meta.url))
+const SERVE = join(import.meta.dirname, 'programs/serve.mjs')
 /** The program answers this call by itself, once its module has run. */
 const LOADING = 0
 

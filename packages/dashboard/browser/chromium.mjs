@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { install } from '../../../scripts/testing/debian.mjs'
 
 const places = [
@@ -43,7 +43,7 @@ export async function runInBrowser(config) {
     process.execPath,
     ['node_modules/vitest/vitest.mjs', 'run', '--config', config, ...options],
     {
-      cwd: fileURLToPath(new URL('../../..', import.meta.url)),
+      cwd: join(import.meta.dirname, '../../..'),
       stdio: 'inherit',
       env: {
         ...process.env,

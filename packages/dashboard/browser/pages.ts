@@ -1,5 +1,4 @@
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { AxeResults } from 'axe-core'
 import axe from 'axe-core'
 import {
@@ -113,6 +112,6 @@ export async function screenshot(page: Page, name: string, text: RegExp): Promis
   const folder = process.env['HEARSAY_SCREENSHOTS']
   if (folder === undefined) return
   await page.getByText(text).first().waitFor()
-  const path = fileURLToPath(new URL(`../../../${folder}/dashboard-${name}.png`, import.meta.url))
+  const path = join(import.meta.dirname, `../../../${folder}/dashboard-${name}.png`)
   await page.screenshot({ path, animations: 'disabled' })
 }

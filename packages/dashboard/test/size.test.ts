@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { describe, expect, it, vi } from 'vitest'
 
@@ -12,8 +12,8 @@ async function build(): Promise<Built[]> {
   // As `npm run build` has it.
   vi.stubEnv('NODE_ENV', 'production')
   const { build } = await import('vite')
-  const root = fileURLToPath(new URL('..', import.meta.url))
-  const options = { root, configFile: `${root}vite.config.mjs`, logLevel: 'silent' } as const
+  const root = join(import.meta.dirname, '..')
+  const options = { root, configFile: join(root, 'vite.config.mjs'), logLevel: 'silent' } as const
   const result = await build({ ...options, build: { write: false } })
   vi.unstubAllEnvs()
   if (!('output' in result)) throw new Error('It was built more than once, or not at all.')

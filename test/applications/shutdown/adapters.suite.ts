@@ -1,12 +1,11 @@
 // Checks that no adapter keeps a process running after it has left the cluster.
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { createNetwork, installNpm, Process, startMember } from '../../support/index.ts'
 import { variants } from '../../support/variants.ts'
 import { adapters } from '../load/adapters.mjs'
 
-const program = fileURLToPath(new URL('fixtures/adapters.mjs', import.meta.url))
+const program = join(import.meta.dirname, 'fixtures/adapters.mjs')
 const all = Object.keys(adapters)
 const installed = all.filter((name) => adapters[name].needs === undefined)
 const others = all.filter((name) => !installed.includes(name)).map((name) => [name, [name]])

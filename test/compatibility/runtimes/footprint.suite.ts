@@ -1,5 +1,5 @@
 // What once made a start cost more memory. The benchmarks have the figures.
-import { readdirSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { root, run } from '../../support/index.ts'
@@ -47,9 +47,10 @@ it.for([
 
 it("the built JavaScript is ASCII without doc comments, and contains the worker's code only once", () => {
   const folder = join(root, 'packages/toolkit/dist')
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((name) => /\.c?js$/.test(name) && !name.startsWith('types'))
-    .map((name) => ({ name, text: readFileSync(join(folder, name), 'utf8') }))
+  const files = globSync('**/*.{js,cjs}', { cwd: folder, exclude: ['types/**'] }).map((name) => ({
+    name,
+    text: readFileSync(join(folder, name), 'utf8'),
+  }))
   const having = (pattern: RegExp) =>
     files.flatMap(({ name, text }) => (text.match(pattern) ?? []).map(() => name))
   expect(having(/[^\t\n -~]/g)).toEqual([])

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
@@ -36,7 +36,7 @@ const compatible = [
 const cases = [...breaking, ...compatible]
 
 function exportsOf(version: number) {
-  const checkout = mkdtempSync(join(tmpdir(), 'hearsay-surface-'))
+  using checkout = mkdtempDisposableSync(join(tmpdir(), 'hearsay-surface-'))
   const source = cases.map(
     (pair, at) => `export declare ${pair[version].replaceAll('X', `x${at}_`)}`,
   )
@@ -45,13 +45,9 @@ function exportsOf(version: number) {
     'packages/p/package.json': '{"name":"p","exports":{".":{"default":"./dist/index.js"}}}',
     'packages/p/src/index.ts': source.join('\n'),
   }
-  try {
-    mkdirSync(join(checkout, 'packages/p/src'), { recursive: true })
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(checkout, name), text)
-    return new Exports(checkout)
-  } finally {
-    rmSync(checkout, { recursive: true })
-  }
+  mkdirSync(join(checkout.path, 'packages/p/src'), { recursive: true })
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(checkout.path, name), text)
+  return new Exports(checkout.path)
 }
 
 let broken: string[]

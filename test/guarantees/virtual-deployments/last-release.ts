@@ -1,7 +1,7 @@
 // Runs processes of the last release in this checkout's virtual world. They have the release's own
 // toolkit, gossip and store, and share only the machines, the network and the coordinator.
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -50,23 +50,19 @@ export function loadLastRelease(): Promise<Start> {
 }
 
 async function load(): Promise<Bundle> {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-release-'))
-  try {
-    const input = execFileSync('git', ['archive', LAST_RELEASE.commit, 'packages'], {
-      cwd: root,
-      maxBuffer: 2 ** 30,
-    })
-    execFileSync('tar', ['-x'], { cwd: folder, input })
-    const exports = {}
-    const run = compileFunction(await bundle(folder), ['exports', 'require'])
-    Reflect.apply(run, undefined, [
-      exports,
-      (name: string): unknown => shared.get(name) ?? require(name),
-    ])
-    return exports as Bundle
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'hearsay-release-'))
+  const input = execFileSync('git', ['archive', LAST_RELEASE.commit, 'packages'], {
+    cwd: root,
+    maxBuffer: 2 ** 30,
+  })
+  execFileSync('tar', ['-x'], { cwd: folder.path, input })
+  const exports = {}
+  const run = compileFunction(await bundle(folder.path), ['exports', 'require'])
+  Reflect.apply(run, undefined, [
+    exports,
+    (name: string): unknown => shared.get(name) ?? require(name),
+  ])
+  return exports as Bundle
 }
 
 async function bundle(folder: string): Promise<string> {

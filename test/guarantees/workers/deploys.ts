@@ -1,9 +1,9 @@
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { createNetwork, type Host, Process, startPostgres } from '../../support/index.ts'
 
 export const STORES = ['PostgreSQL', 'the vote'] as const
 
-const PROGRAM = fileURLToPath(new URL('worker.mjs', import.meta.url))
+const PROGRAM = join(import.meta.dirname, 'worker.mjs')
 const QUEUES = ['mail', 'invoices', 'exports']
 /** With `shutDownOnSignal`, without any code, with a signal handler, and with a bare `leave()`. */
 const WAYS = ['planned', 'unhandled', 'handled', 'leave'] as const

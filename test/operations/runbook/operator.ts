@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import type { World } from '../chaos/world/world.ts'
 
-const hearsay = fileURLToPath(new URL('../../../packages/agent/bin/hearsay.js', import.meta.url))
+const hearsay = join(import.meta.dirname, '../../../packages/agent/bin/hearsay.js')
 const folder = '/run/operator'
 
 /**

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 
 /** The translation has the same transcripts, which `npm test` checks. */
 const [path, translation] = ['docs', 'docs/zh'].map((folder) =>
-  fileURLToPath(new URL(`../../../${folder}/operations/runbook.md`, import.meta.url)),
+  join(import.meta.dirname, `../../../${folder}/operations/runbook.md`),
 )
 /** The scenes that the runbook leaves out. */
-const others = fileURLToPath(new URL('transcripts.md', import.meta.url))
+const others = join(import.meta.dirname, 'transcripts.md')
 /** What the runbook shows of a scene stands below a comment with its name. */
 const shown = /<!-- scene ([\w-]+): npm run runbook -->\n```text\n([\s\S]*?)\n```/g
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -76,7 +76,7 @@ for (const [installer, install] of Object.entries(installers)) {
 await test("the toolkit's bundle contains neither Serf nor the TCP transports", () => {
   const has = (folder: string, text: string) => {
     const dist = join(root, 'packages', folder, 'dist')
-    const files = readdirSync(dist, { recursive: true }).filter((name) => /\.c?js$/.test(name))
+    const files = globSync('**/*.{js,cjs}', { cwd: dist })
     return files.some((name) => readFileSync(join(dist, name), 'utf8').includes(text))
   }
   for (const [folder, text] of Object.entries({ serf: '_serf_', memberlist: 'streamReady' })) {

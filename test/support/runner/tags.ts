@@ -44,6 +44,7 @@ function tiersIn(file: string): string[] {
 }
 
 function unitTestFiles(): string[] {
+  // `globSync` would skip the folders that OneDrive has synced, since they look like links.
   return ['test', ...readdirSync(join(root, 'packages')).map((name) => `packages/${name}/test`)]
     .filter((folder) => existsSync(join(root, folder)))
     .flatMap((folder) =>

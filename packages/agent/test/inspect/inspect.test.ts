@@ -1,14 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { run } from '../commands/run.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 
-const capture = fileURLToPath(
-  new URL('../../../memberlist/test/fixtures/capture.pcap', import.meta.url),
-)
+const capture = join(import.meta.dirname, '../../../memberlist/test/fixtures/capture.pcap')
 const ping = '0082a44e6f6465a16ba55365714e6f01'
 const inspectedPing = {
   channel: 'packet',

@@ -4,8 +4,8 @@ import { Buffer } from 'node:buffer'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, Socket } from 'node:net'
+import { join } from 'node:path'
 import * as tls from 'node:tls'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -327,7 +327,7 @@ describe('a client without the gossip key', () => {
   })
 
   it('gets no link by presenting a certificate that this machine trusts', async () => {
-    const path = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
+    const path = (name: string): string => join(import.meta.dirname, name)
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [

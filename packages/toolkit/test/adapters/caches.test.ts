@@ -3,7 +3,6 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { BentoCache, bentostore } from 'bentocache'
 import { fileDriver } from 'bentocache/drivers/file'
 import { memoryDriver } from 'bentocache/drivers/memory'
@@ -246,7 +245,7 @@ it.each([
 
 function run(program: string, environment: Record<string, string>) {
   const flags = ['--import', './scripts/typescript.mjs', '--input-type=module', '--eval', program]
-  const cwd = fileURLToPath(new URL('../../../..', import.meta.url))
+  const cwd = join(import.meta.dirname, '../../../..')
   const env = { PATH: process.env['PATH'], ...environment }
   return new Promise<{ readonly error: unknown; readonly told: string }>((resolve) => {
     execFile(process.execPath, flags, { cwd, env }, (error, _output, told) => {

@@ -1,6 +1,6 @@
 // Builds the Go programs of interop/ into .cache/interop.
 
-import { mkdirSync, readdirSync, statSync } from 'node:fs'
+import { globSync, mkdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { modfileArguments, RELEASES } from '../../../../interop/releases.mjs'
 import { cached, root, runOutside } from '../../../support/index.ts'
@@ -54,9 +54,6 @@ export async function installSerf(release) {
 }
 
 function lastChange() {
-  const files = readdirSync(sources, { recursive: true, encoding: 'utf8' })
-  const times = files
-    .filter((file) => /\.(go|mod|sum)$/.test(file))
-    .map((file) => statSync(join(sources, file)).mtimeMs)
-  return Math.max(...times)
+  const files = globSync('**/*.{go,mod,sum}', { cwd: sources })
+  return Math.max(...files.map((file) => statSync(join(sources, file)).mtimeMs))
 }

@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { Process } from '../../../support/index.ts'
 import type { World } from '../world/world.ts'
 
@@ -8,7 +8,7 @@ export function runOutside(
   file: string,
   ...words: readonly string[]
 ): () => Promise<void> {
-  const program = fileURLToPath(new URL(file, import.meta.url))
+  const program = join(import.meta.dirname, file)
   const running = new Process([process.execPath, program, ...words], { name: file, host: outsider })
   return () => running.kill()
 }

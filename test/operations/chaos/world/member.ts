@@ -1,13 +1,12 @@
 import { createWriteStream, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import type { AgentEvent } from '../../../../packages/agent/src/contract/schemas.ts'
 import { Agent, type Host, hearsayOf } from '../../../support/index.ts'
 import { Api } from './api.ts'
 import type { Disk } from './disk.ts'
 
-const clock = fileURLToPath(new URL('clock.mjs', import.meta.url))
+const clock = join(import.meta.dirname, 'clock.mjs')
 const READY_MS = 60_000
 const ONLY_FLAGS = { HEARSAY_KEY: undefined, HEARSAY_JOIN: undefined, HEARSAY_LABEL: undefined }
 
