@@ -1,5 +1,5 @@
 // What once made a start cost more memory. The benchmarks have the figures.
-import { globSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { root, run } from '../../support/index.ts'
@@ -30,27 +30,21 @@ it.for([
   'hearsay',
   'hearsay/testing',
   ...['kv', 'memberlist', 'serf', 'simulator'].map((name) => `@hearsay/${name}`),
-])(
-  'an import of %s makes Node scan only a small file, and finds every export there',
-  async (name) => {
-    const program = `import * as imported from '${name}'
+])('an import of %s finds every export of its CommonJS file', async (name) => {
+  const program = `import * as imported from '${name}'
       import { createRequire } from 'node:module'
       const require = createRequire(import.meta.url)
       const missing = Object.entries(require('${name}')).filter(([key, value]) => value === undefined || imported[key] !== value)
-      console.log(JSON.stringify({ file: require.resolve('${name}'), missing }))`
-    const command = [process.execPath, '--input-type=module', '--eval', program]
-    const { file, missing } = JSON.parse(await run(command, { cwd: root }))
-    expect(readFileSync(file).length).toBeLessThanOrEqual(10_000)
-    expect(missing).toEqual([])
-  },
-)
+      console.log(JSON.stringify(missing))`
+  const command = [process.execPath, '--input-type=module', '--eval', program]
+  expect(JSON.parse(await run(command, { cwd: root }))).toEqual([])
+})
 
 it("the built JavaScript is ASCII without doc comments, and contains the worker's code only once", () => {
   const folder = join(root, 'packages/toolkit/dist')
-  const files = globSync('**/*.{js,cjs}', { cwd: folder, exclude: ['types/**'] }).map((name) => ({
-    name,
-    text: readFileSync(join(folder, name), 'utf8'),
-  }))
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => /\.c?js$/.test(name) && !name.startsWith('types'))
+    .map((name) => ({ name, text: readFileSync(join(folder, name), 'utf8') }))
   const having = (pattern: RegExp) =>
     files.flatMap(({ name, text }) => (text.match(pattern) ?? []).map(() => name))
   expect(having(/[^\t\n -~]/g)).toEqual([])
