@@ -17,7 +17,7 @@ export type {
   LinkSockets,
   PipeHandler,
 } from './links/sockets/environment.ts'
-export { type Handshakes, OWN_HANDSHAKES, outdatedRuntime } from './links/sockets/handshakes.ts'
+export { type Handshakes, OWN_HANDSHAKES } from './links/sockets/handshakes.ts'
 export { LinkNode, type LinkNodeOptions, linkPorts } from './links/sockets/link-node.ts'
 export { type AddressedTail, sendTails } from './links/sockets/tail.ts'
 export type { Messages, Run } from './links/topics/codec.ts'

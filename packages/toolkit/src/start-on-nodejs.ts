@@ -1,11 +1,8 @@
 import { detached } from '@hearsay/memberlist/internal'
-import { outdatedRuntime } from '@hearsay/memberlist/links'
 import type { Cluster } from './cluster.ts'
-import { HearsayError } from './common/errors.ts'
 import { checkOptions } from './config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
 import { Shutdown } from './node/lifecycle/shutdown.ts'
-import { lacksBroadcastChannel } from './runtime/deno.ts'
 import { onWorker } from './runtime/member/member-thread.ts'
 import { nodeRuntime } from './runtime/node-runtime.ts'
 import { watchOtherThreads } from './runtime/other-threads.ts'
@@ -29,12 +26,6 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   checkOptions(options)
   const settings = clusterSettings(options)
   const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
-  const problem = settings.keys.length > 0 && !isTest ? outdatedRuntime() : undefined
-  if (problem !== undefined) {
-    // A Deno without BroadcastChannel would crash. On other outdated runtimes a single process works.
-    if (lacksBroadcastChannel) throw new HearsayError('ERR_START', problem)
-    settings.logger.warn(problem)
-  }
   // Import the same-thread member lazily, because with a worker the main thread does not need the
   // gossip code.
   const runtime = nodeRuntime(

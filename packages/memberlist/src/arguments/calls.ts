@@ -1,3 +1,4 @@
+import { outdatedRuntime } from '../outdated-runtime.ts'
 import { plainCopy } from './copy.ts'
 import { firstMistake, type Mistake, type Signature } from './mistakes.ts'
 import { bitOf, bitsOf, type Shape, structureOf, testOf } from './shape.ts'
@@ -27,8 +28,13 @@ export class Calls {
     this.rejecting = rejecting
   }
 
-  /** Throws if the arguments of a function or constructor are wrong. */
+  /**
+   * Throws if the arguments of a function or constructor are wrong. Every use of a package begins
+   * with such a call, so this method also throws if the runtime is too old.
+   */
   check(name: string, given: ArrayLike<unknown>): void {
+    const outdated = outdatedRuntime()
+    if (outdated !== undefined) throw this.refusal(outdated, 'runtime')
     const error = this.errorOf(name, given)
     if (error !== undefined) throw error
   }

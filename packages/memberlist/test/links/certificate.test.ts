@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { expect, it } from 'vitest'
-import { commonHandshake, outdatedRuntime } from '../../src/links/sockets/handshakes.ts'
+import { commonHandshake } from '../../src/links/sockets/handshakes.ts'
 import { linkSecret, readPreamble, writePreamble } from '../../src/links/sockets/preamble.ts'
 
 const secret = linkSecret(Buffer.alloc(32, 1), Buffer.from('shop'))
@@ -38,16 +38,3 @@ it("a link's preamble is rejected if the byte that selects the handshake type wa
   preamble[3] = 2
   expect(readPreamble(preamble, [secret])).toBeUndefined()
 })
-
-it.each([
-  [{ bun: '1.4.3' }, 'needs Bun 1.4.4 or later, and this is Bun 1.4.3'],
-  [{ deno: '2.7.14' }, 'needs Deno 2.8.0 or later, and this is Deno 2.7.14'],
-  [{ bun: '1.4.4' }, undefined],
-  [{ deno: '2.10.0+abc' }, undefined],
-  [{ node: '26.0.0' }, undefined],
-])(
-  'outdatedRuntime reports a runtime only if it is too old for encrypted links (runtime: %j)',
-  (versions, text) => {
-    expect(outdatedRuntime(versions)).toEqual(text && expect.stringContaining(text))
-  },
-)

@@ -17,12 +17,6 @@ interface DenoGlobal {
 const scope = globalThis as unknown as DenoGlobal
 
 /**
- * True on Deno up to 2.5 if it runs without the flag that enables BroadcastChannel. Opening a
- * channel there terminates the process.
- */
-export const lacksBroadcastChannel = scope.Deno !== undefined && !('BroadcastChannel' in scope)
-
-/**
  * A stand-in for the Deno signal listeners that the application added before `watchDenoSignals` was
  * called.
  */

@@ -1,13 +1,11 @@
 import { BroadcastChannel, threadId } from 'node:worker_threads'
 import type { Logger } from '../config/settings.ts'
-import { lacksBroadcastChannel } from './deno.ts'
 
 /**
  * Warns once if another thread of this process joins the same application. Threads share no
  * memory, so each becomes a member of its own. Returns a function that stops watching.
  */
 export function watchOtherThreads(app: string, logger: Logger): () => void {
-  if (lacksBroadcastChannel) return () => undefined
   const channel = new BroadcastChannel(`hearsay:threads:${app}`)
   let hasWarned = false
   channel.onmessage = (event) => {

@@ -1,4 +1,3 @@
-import '../../contract/needs-crc32.ts'
 import { existsSync } from 'node:fs'
 import { decodeText, readInputFile } from '@hearsay/input'
 import { Keyring } from '@hearsay/memberlist'

@@ -1,4 +1,3 @@
-import '../../contract/needs-crc32.ts'
 import { writeFileSync } from 'node:fs'
 import * as simulator from '@hearsay/simulator'
 import { single } from '../../configuration/flag.ts'

@@ -1,4 +1,3 @@
-import '../../contract/needs-crc32.ts'
 import { durationText } from '@hearsay/input/duration'
 import { namedScenarios } from '@hearsay/simulator'
 import { commonFlags } from '../../configuration/common-flags.ts'

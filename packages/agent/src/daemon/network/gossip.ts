@@ -1,4 +1,3 @@
-import '../../contract/needs-crc32.ts'
 import {
   type Delegate,
   limits,

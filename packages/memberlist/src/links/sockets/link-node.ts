@@ -16,7 +16,7 @@ import type {
 import type { SubscriberEffects } from '../topics/subscriber.ts'
 import type { Publication } from '../topics/topic.ts'
 import type { LinkEnvironment, LinkPipe, LinkSockets } from './environment.ts'
-import { commonHandshake, type Handshakes, OWN_HANDSHAKES, outdatedRuntime } from './handshakes.ts'
+import { commonHandshake, type Handshakes, OWN_HANDSHAKES } from './handshakes.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
@@ -155,7 +155,7 @@ export class LinkNode {
         wakeAfter: (delayMs) => this.wakeAfter(delayMs),
         flushSoon: () => void Promise.resolve().then(this.flush),
         unreachable: (peer) => {
-          const cause = this.localFailure(peer) ?? this.incompatibility(peer)
+          const cause = this.localFailure(peer)
           warnOf(peer, (host, port) => cause ?? blockedText(peer, host, port))
         },
         stalling: (peer) => warnOf(peer, (host) => stallingText(peer, host)),
@@ -274,12 +274,6 @@ export class LinkNode {
   /** Like `canReach`, but also true for a member that is only slow to answer. */
   mayDeliver(name: string): boolean {
     return this.links.liveness.mayDeliver(name)
-  }
-
-  /** Returns an explanation if our version of Bun or Deno is too old to link with this member. */
-  incompatibility(name: string): string | undefined {
-    const isEncrypted = this.secrets.offered[0].credentials !== undefined
-    return isEncrypted && this.isLost(name) ? outdatedRuntime() : undefined
   }
 
   /** Returns an explanation if this machine lacks the resources to open a link to the member. */

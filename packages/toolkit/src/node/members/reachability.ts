@@ -35,9 +35,7 @@ export class Reachability implements Feature {
   reasons(): HealthReason[] {
     const { node } = this
     const peers = node.membership.peers.filter(({ name }) => !isVisitor(name))
-    const causes = peers.flatMap(
-      ({ name }) => node.localFailure(name) ?? node.incompatibility(name) ?? [],
-    )
+    const causes = peers.flatMap(({ name }) => node.localFailure(name) ?? [])
     if (causes.length > 0) return [{ code: 'link-unreachable', message: causes[0] }]
     const lost = peers
       .filter(({ name, isStuck }) => !isStuck && node.isLost(name))

@@ -43,9 +43,6 @@ const TERMINATE_MS = 500
  * generation is disallowed.
  */
 const LOADER = `
-  if (process.getBuiltinModule === undefined) {
-    throw new Error('hearsay needs Node 26 or later, and this is Node ' + process.versions.node + '.')
-  }
   const load = (name) => process.getBuiltinModule(name)
   const { program } = load('node:worker_threads').workerData
   load('node:vm').compileFunction(program, ['require'], { filename: 'hearsay-worker.cjs' })(load)`
