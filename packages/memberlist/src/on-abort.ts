@@ -8,8 +8,8 @@ const watches = new WeakMap<AbortSignal, Watch>()
 /**
  * Calls the listener when the signal aborts, and returns a function that removes the listener. All
  * listeners of a signal share one `addEventListener` call, because an application may pass one signal
- * to all its calls. Node warns of a leak at the eleventh listener, and scans the whole list whenever
- * one is added. A signal that is missing, or has aborted already, never calls the listener.
+ * to all its calls. Node scans the whole list of listeners whenever one is added. A signal that is
+ * missing, or has aborted already, never calls the listener.
  */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal == null || signal.aborted) return () => undefined

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Recorder } from '../../src/checks/recorder.ts'
 import { Engine } from '../../src/core/index.ts'
@@ -210,7 +209,6 @@ describe('a message to one member', () => {
     const a = await cluster.start('a')
     const to = { host: '10.0.0.99', port: 7946 }
     const stop = new AbortController()
-    setMaxListeners(0, stop.signal)
     cluster.network.partition([to], [a.local])
     const sending = Array.from({ length: limits.userStreams }, () =>
       a.sendReliable(to, bytes('?'), { signal: stop.signal }).catch(() => 'ended'),
@@ -380,7 +378,6 @@ describe('ping()', () => {
     const [a, b] = await cluster.startAll(['a', 'b'])
     cluster.network.partition([a.local], [b.local])
     const stop = new AbortController()
-    setMaxListeners(0, stop.signal)
     const waiting = Array.from({ length: limits.pingsUnderWay }, () =>
       failure('ERR_ABORTED', a.ping('b', { signal: stop.signal })),
     )

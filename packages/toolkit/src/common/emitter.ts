@@ -1,7 +1,6 @@
-import { detached, isPromise } from '@hearsay/memberlist/internal'
+import { detached, isPromise, onAbort } from '@hearsay/memberlist/internal'
 import { checkTiming } from './checks.ts'
 import { HearsayError } from './errors.ts'
-import { onAbort } from './shared-signal.ts'
 
 /** @throws HearsayError ERR_CONFIG: there is no such event */
 export function checkEvent(event: string, ...known: readonly string[]): void {

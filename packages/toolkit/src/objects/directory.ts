@@ -1,7 +1,6 @@
 import { detached } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
 import { text } from '../common/shapes.ts'
-import { sharedController } from '../common/shared-signal.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { FINISHING, OBJECT, OPENING } from './protocol.ts'
 
@@ -22,7 +21,7 @@ export class Entry {
   }
 
   get signal(): AbortSignal {
-    this.controller ??= sharedController()
+    this.controller ??= new AbortController()
     if (this.isOver) this.controller.abort()
     return this.controller.signal
   }

@@ -2,7 +2,6 @@ import { detached, shown } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
 import { type Stop, stopOf } from '../common/emitter.ts'
 import { labelOf } from '../common/ids.ts'
-import { sharedController } from '../common/shared-signal.ts'
 import type { Holding } from '../leases/holder/holding.ts'
 import { watchedSignal } from '../leases/holder/signal.ts'
 import type { Lease } from '../leases/store/lease-store.ts'
@@ -141,7 +140,7 @@ export class Instance {
   /** Aborts when the object begins to close, or loses its lease. */
   get signal(): AbortSignal {
     if (this.controller === undefined) {
-      this.controller = sharedController()
+      this.controller = new AbortController()
       watchedSignal(this.controller, () => this.hasLease())
       if (this.isClosing) this.controller.abort()
     }

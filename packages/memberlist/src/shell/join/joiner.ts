@@ -1,7 +1,6 @@
 import { type CancelTimer, timeoutSignal, within } from '../../clock.ts'
 import { MemberlistError } from '../../errors.ts'
 import { limits } from '../../limits.ts'
-import { allowManyListeners } from '../../many-listeners.ts'
 import { follow } from '../../signals.ts'
 import { endpointText, isWildcardHost } from '../../transport/address.ts'
 import { localHosts } from '../../transport/advertise.ts'
@@ -87,8 +86,6 @@ export class Joiner {
   constructor(node: MemberlistNode, addressOptions: AddressOptions) {
     this.node = node
     this.addressOptions = addressOptions
-    // Many attempts and lookups can listen to this signal at once, so turn off Node's leak warning.
-    allowManyListeners(this.closing.signal)
     this.seeds = new Seeds(node, () => this.watchSeeds())
     this.rule = new JoinRule(node, this.seeds)
     node.rejoin = (request) => void this.rejoin(request)
@@ -203,7 +200,6 @@ export class Joiner {
     const { node, rule, seeds } = this
     const ending = new AbortController()
     const { signal } = ending
-    allowManyListeners(signal)
     const unfollow = follow(ending, [this.closing.signal])
     const merges: Promise<boolean>[] = []
     const merge = (to: Endpoint): Promise<boolean> => {
@@ -290,8 +286,6 @@ export class Joiner {
     const { clock, engine } = this.node
     const ending = new AbortController()
     const { signal } = ending
-    // Every address being tried listens to this signal. Their number is bounded elsewhere.
-    allowManyListeners(signal)
     const unfollow = follow(ending, [this.closing.signal, ...signals])
     const lookups = lookUp(signal).map(async (lookup) => {
       const found = await lookup

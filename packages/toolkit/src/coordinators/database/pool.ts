@@ -1,5 +1,4 @@
 import { backoff, realTimers, systemClock, throwIfAborted } from '@hearsay/memberlist/internal'
-import { sharedController } from '../../common/shared-signal.ts'
 import { Condition } from '../../common/timing.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { refusalPauseMs } from '../circuit-breaker.ts'
@@ -85,7 +84,7 @@ export class Pool<Connection extends PooledConnection> {
   private readonly server: CurrentServer
   private readonly warn: (text: string) => void
   private readonly answers = new Condition(systemClock)
-  private readonly closing = sharedController()
+  private readonly closing = new AbortController()
   private readonly all = new Set<Connection>()
   /** The idle connections. The most recently used is at the end. */
   private readonly idle: Connection[] = []

@@ -1,4 +1,4 @@
-import { allowManyListeners, systemClock } from '@hearsay/memberlist/internal'
+import { systemClock } from '@hearsay/memberlist/internal'
 import type {
   ClaimRequest,
   Grant,
@@ -55,29 +55,33 @@ export class KubernetesLeases implements LeaseStore {
   }
 
   acquire(requests: readonly LeaseRequest[], signal: AbortSignal): Promise<(Grant | undefined)[]> {
-    return forAll(requests, signal, ({ name, holder }) =>
-      this.decide<Grant | undefined>(name, { signal }, async (record) => {
-        const isOwn = record?.holder === storedName(holder)
-        if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
-        const token = isOwn ? record.token : undefined
-        // Renewals have their own connections. Send this write as a renewal, so that the first real
-        // renewal finds a connection already open.
-        const written = await this.extend(
-          record,
-          { name, holder, token },
-          { signal, isRenewal: true },
-        )
-        return written === undefined ? CHANGED : { token: written.token }
-      }),
+    return Promise.all(
+      requests.map(({ name, holder }) =>
+        this.decide<Grant | undefined>(name, { signal }, async (record) => {
+          const isOwn = record?.holder === storedName(holder)
+          if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
+          const token = isOwn ? record.token : undefined
+          // Renewals have their own connections. Send this write as a renewal, so that the first real
+          // renewal finds a connection already open.
+          const written = await this.extend(
+            record,
+            { name, holder, token },
+            { signal, isRenewal: true },
+          )
+          return written === undefined ? CHANGED : { token: written.token }
+        }),
+      ),
     )
   }
 
   renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
     const caller = { signal, isRenewal: true }
-    return forAll(leases, signal, (lease) =>
-      this.ifHeld(lease, caller, async (record) => {
-        return (await this.extend(record, lease, caller)) !== undefined
-      }),
+    return Promise.all(
+      leases.map((lease) =>
+        this.ifHeld(lease, caller, async (record) => {
+          return (await this.extend(record, lease, caller)) !== undefined
+        }),
+      ),
     )
   }
 
@@ -157,15 +161,4 @@ export class KubernetesLeases implements LeaseStore {
     if (this.seen.size > MAX_REMEMBERED) this.seen.delete(oldest)
     return since
   }
-}
-
-function forAll<Item, Result>(
-  items: readonly Item[],
-  signal: AbortSignal,
-  call: (item: Item) => Promise<Result>,
-): Promise<Result[]> {
-  // Every request of the batch adds a listener to the signal. Lift the limit, or Node.js would warn
-  // of a leak.
-  allowManyListeners(signal)
-  return Promise.all(items.map(call))
 }

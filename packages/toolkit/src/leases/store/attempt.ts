@@ -1,4 +1,3 @@
-import { sharedController } from '../../common/shared-signal.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
 /**
@@ -27,7 +26,7 @@ export function attempt<Result>(
   limitMs = ATTEMPT_MS,
 ): Promise<Result> {
   // A store may listen to the signal once for each lease of a batch.
-  const controller = sharedController()
+  const controller = new AbortController()
   return new Promise((resolve, reject) => {
     const calling = call(controller.signal)
     let dueAt = clock.now() + limitMs

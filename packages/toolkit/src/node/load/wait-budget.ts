@@ -1,5 +1,5 @@
+import { onAbort } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
-import { onAbort } from '../../common/shared-signal.ts'
 import type { CancelTimer, Clock } from '../../runtime/runtime.ts'
 import type { Memory, Share } from './memory.ts'
 import { type Slices, TaskQueue } from './slices.ts'

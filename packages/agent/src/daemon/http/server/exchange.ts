@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { HttpProblem } from '../../../contract/problem.ts'
@@ -90,8 +89,6 @@ export class HttpExchange implements RequestHead {
 
 function watchClose(socket: Socket): AbortSignal {
   const closed = new AbortController()
-  // Each pipelined request may add a listener.
-  setMaxListeners(0, closed.signal)
   if (socket.destroyed) closed.abort()
   else socket.once('close', () => closed.abort())
   closedSignals.set(socket, closed.signal)
