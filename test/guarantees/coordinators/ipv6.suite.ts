@@ -1,4 +1,4 @@
-// Servers at an IPv6 address, on a Node.js that matches none in a certificate, as 26.3.1 does.
+// Certificates of servers at an IPv6 address.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -10,15 +10,9 @@ import { Memberlist } from '@hearsay/memberlist'
 import { openTlsTransport } from '@hearsay/memberlist/transport'
 import { kubernetes } from 'hearsay/kubernetes'
 import { postgres } from 'hearsay/postgres'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { defer, temporaryFolder } from '../../support/index.ts'
 import { firstClaim } from './support.ts'
-
-vi.spyOn(tls, 'checkServerIdentity').mockReturnValue(
-  Object.assign(new Error('Cert does not contain a DNS name'), {
-    code: 'ERR_TLS_CERT_ALTNAME_INVALID',
-  }),
-)
 
 function certificateFor(address: string) {
   const folder = temporaryFolder()

@@ -7,7 +7,6 @@ import type { Output } from '../output/output.ts'
 import { aborted, type ProcessIo, type Sink } from '../output/streams.ts'
 import type { Agent } from './agent.ts'
 import { EventLog } from './events/event-log.ts'
-import { keepTicksFast } from './fast-ticks.ts'
 import { createLog, type Log } from './logging/log.ts'
 import { type StartOptions, withAgent } from './start.ts'
 
@@ -30,7 +29,6 @@ const readOnlyNotice =
 export async function runAgent(options: RunOptions): Promise<undefined> {
   const { configuration, notes, output, report, io } = options
   const { interrupted, stderr, stdout } = io
-  keepTicksFast()
   const log = createLog(stderr, configuration, output.narrationPaint)
   const events = new EventLog()
   const stopWriting = writeEvents(events, log, output, stdout)

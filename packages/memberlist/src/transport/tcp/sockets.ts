@@ -11,7 +11,6 @@ import {
   tlsProblem,
 } from './certificates.ts'
 import { tcpLimits } from './limits.ts'
-import { checkServerIdentity } from './server-identity.ts'
 
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true }
 /**
@@ -120,7 +119,9 @@ export class TlsSockets implements Sockets {
       port,
       secureContext: this.credentials.context,
       rejectUnauthorized: true,
-      checkServerIdentity: (_host, certificate) => checkServerIdentity(serverName, certificate),
+      // Deno matches no IPv6 address that has a zone, such as `%eth0`.
+      checkServerIdentity: (_host, certificate) =>
+        tls.checkServerIdentity(serverName.split('%')[0], certificate),
     }
     const socket = tls.connect(options, ready).setNoDelay()
     return socket.on('error', (error) => this.warn(host, tlsProblem(systemCode(error))))

@@ -2,12 +2,12 @@ import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:h
 import { Agent, type RequestOptions, request } from 'node:https'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { checkServerIdentity, systemClock, throwIfAborted } from '@hearsay/memberlist/internal'
+import { systemClock, throwIfAborted } from '@hearsay/memberlist/internal'
 import { silentSince } from '../deadline.ts'
 import { Turns } from './turns.ts'
 
 const MAX_CONNECTIONS = 8
-const AGENT = { keepAlive: true, timeout: 30_000, checkServerIdentity }
+const AGENT = { keepAlive: true, timeout: 30_000 }
 /**
  * The maximum number of abandoned reads that get extra time. Their connections may be dead, so some
  * of the pool must stay free for the next attempts.

@@ -2,9 +2,8 @@
 // and connecting securely to an IP address. Both use the driver's internals.
 
 import { isIP, type Socket } from 'node:net'
-import { TLSSocket } from 'node:tls'
+import { checkServerIdentity, TLSSocket } from 'node:tls'
 import { isLoopback } from '@hearsay/input'
-import { checkServerIdentity } from '@hearsay/memberlist/internal'
 import type { Connection, ConnectionOptions } from 'mysql2'
 import { wrongSettings } from '../database/errors.ts'
 import { failureOf } from '../engine.ts'

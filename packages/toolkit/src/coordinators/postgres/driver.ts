@@ -1,5 +1,3 @@
-import { isIPv6 } from 'node:net'
-import { checkServerIdentity } from '@hearsay/memberlist/internal'
 import type { Client, ClientConfig } from 'pg'
 import { findDriver } from '../database/driver.ts'
 import { wrongSettings } from '../database/errors.ts'
@@ -45,22 +43,8 @@ export function createClient(driver: Driver, config: ClientConfig): ConfiguredCl
     throw wrongSettings('PostgreSQL', error)
   }
   if (/^[^/].*,/.test(client.host)) throw new SetupError(ONE_HOST)
-  if (isIPv6(client.host)) matchIPv6(client)
   // Turn off `query_timeout` and `binary` on the client itself. No option can do that once the
   // application has set them in `pg.defaults`.
   Object.assign(client.connectionParameters ?? {}, { query_timeout: 0 })
   return Object.assign(client, { binary: false })
-}
-
-/**
- * Adds a certificate check that handles IPv6 addresses. We patch the client after creating it,
- * because TLS parameters in a URL would override a check passed in the option `ssl`.
- */
-function matchIPv6({ connection }: { readonly connection?: object }): void {
-  const { ssl = false } = (connection ?? {}) as { ssl?: boolean | object }
-  if (connection === undefined || ssl === false) return
-  // Copy property descriptors, because pg makes the private key non-enumerable, and a spread would
-  // lose it.
-  const given = Object.getOwnPropertyDescriptors<object>(ssl === true ? {} : ssl)
-  Object.assign(connection, { ssl: Object.defineProperties({ checkServerIdentity }, given) })
 }
