@@ -13,7 +13,15 @@ import { next } from './next.mjs'
 import { firstSeed } from './seeds.ts'
 import { evidence, simulatorOutputs } from './simulator.mjs'
 import { swarm } from './swarm.mjs'
-import { inBrowser, longUnitTests, simulations, sitePages, suite, unitTests } from './vitest.mjs'
+import {
+  inBrowser,
+  longUnitTests,
+  onOldestNode,
+  simulations,
+  sitePages,
+  suite,
+  unitTests,
+} from './vitest.mjs'
 import { windows } from './windows.mjs'
 
 /** @param group a folder of test/, or `sources` or `browser`. Its name runs all its checks. */
@@ -74,8 +82,11 @@ const building = [
 ]
 const installs = [check('support', 'debian', installPrograms)]
 
-/** It needs no build, and uses this machine's ports before the next list does. */
-const onSources = [check('sources', 'unit-long', longUnitTests)]
+/** They need no build, and use this machine's ports before the next list does. */
+const onSources = [
+  check('sources', 'unit-long', longUnitTests),
+  check('compatibility', 'oldest-node', onOldestNode),
+]
 
 /** One at a time, since they use this machine's ports or the tarballs in dist/. */
 const onThisMachine = [

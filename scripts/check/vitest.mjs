@@ -1,9 +1,10 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { delimiter, join, relative } from 'node:path'
 import { ensureChromium, howToGetChromium } from '../../packages/dashboard/browser/chromium.mjs'
+import { installNpm } from '../../test/support/install.ts'
 import { obstacle } from '../../test/support/isolation.ts'
 import { tierOf } from '../../test/support/runner/tags.ts'
-import { root, run, skip } from './commands.mjs'
+import { add, root, run, skip } from './commands.mjs'
 import { printSlowest } from './quick.ts'
 import { shuffleFlags } from './seeds.ts'
 
@@ -24,6 +25,22 @@ export const simulations = () => runTier('simulations', 'simulation')
 function runTier(name, tier) {
   const flags = PROJECTS[tier].map((project) => `--project=${project}`)
   return vitest(name, [...runVitest, ...flags], { tier })
+}
+
+/** Runs the quick tests and the agent's slow HTTP tests on the oldest Node that `engines` admits. */
+export async function onOldestNode() {
+  if (process.platform !== 'linux') return skip('The oldest Node is installed only on Linux.')
+  const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const name = `node-linux-${process.arch}`
+  const folder = await installNpm('oldest-node', `${name}@${engines.node.replace('>=', '')}`)
+  const bin = join(folder, 'node_modules', name, 'bin')
+  const command = [join(bin, 'node'), ...runVitest.slice(1)]
+  const env = { ...process.env, PATH: bin + delimiter + process.env.PATH }
+  const http = ['--project=long', 'packages/agent/test/http/']
+  return add(
+    await vitest('oldest-node', [...command, '--mode=quick'], { tier: 'quick', env }),
+    await vitest('oldest-node-http', [...command, ...http], { tier: 'slow', env }),
+  )
 }
 
 /** Files of a suite on real processes. */
@@ -47,11 +64,11 @@ export async function sitePages() {
 }
 
 /** Runs a command that takes the options of Vitest, and counts its tests. */
-async function vitest(name, [command, ...args], { reporter = 'default', tier } = {}) {
+async function vitest(name, [command, ...args], { reporter = 'default', tier, env } = {}) {
   const file = join(root, `.cache/check/${name}.json`)
   rmSync(file, { force: true })
   const reporters = [`--reporter=${reporter}`, '--reporter=json', `--outputFile.json=${file}`]
-  const { code } = await run(command, [...args, ...reporters])
+  const { code } = await run(command, [...args, ...reporters], { env })
   if (!existsSync(file)) throw new Error('The tests did not run to their end.')
   const report = JSON.parse(readFileSync(file, 'utf8'))
   const failed = report.numFailedTests
