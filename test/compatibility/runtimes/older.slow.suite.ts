@@ -30,7 +30,7 @@ it.for([
   await expect(Fixture.start(runtime, 'ending.mjs', 'one')).rejects.toThrow(`needs ${text}.`)
 })
 
-it('the command prints only the version it needs on Node 20, which cannot load it', async () => {
+it('the command prints only the version it needs on Node 20', async () => {
   const command = new Process([...(await commandOf('Node 20')), ...hearsayOf().slice(1), 'agent'])
   await command.ended
   expect(command.output.trim()).toBe('hearsay needs Node 26 or later, and this is Node 20.20.2.')
