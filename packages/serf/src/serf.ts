@@ -474,10 +474,7 @@ export class Serf implements AsyncDisposable {
   private async spread(intent: Uint8Array, timeoutMs: number): Promise<void> {
     const { finished } = this.memberlist.broadcast(intent)
     if (!this.hasPeers) return
-    let end = (): void => undefined
-    const alone = new Promise<void>((resolve) => {
-      end = resolve
-    })
+    const { promise: alone, resolve: end } = Promise.withResolvers<void>()
     this.spreading.add(end)
     await this.wait(timeoutMs, Promise.race([finished, alone]))
     this.spreading.delete(end)

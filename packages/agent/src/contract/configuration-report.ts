@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { Settings } from '@hearsay/memberlist'
 import { addressText, type GivenAddress } from '../configuration/address.ts'
 import type { Flag, Flags } from '../configuration/flag.ts'
@@ -95,5 +95,5 @@ export function idsIn(value: unknown): string[] {
 /** A hash that identifies a coordinator by server and database, without credentials or options. */
 export function coordinatorId(url: string): string {
   const place = url.replace(/^[^:]*:\/\/(.*@)?/s, '').replace(/\?.*/s, '')
-  return createHash('sha256').update(place).digest('hex').slice(0, 16)
+  return hash('sha256', place, 'hex').slice(0, 16)
 }

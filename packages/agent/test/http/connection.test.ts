@@ -30,10 +30,8 @@ async function connectTo(answer: RequestListener) {
 
 /** Returns a request whose client has disconnected before the API handles it. */
 async function abandoned(request: string) {
-  let arrived = (_: [IncomingMessage, ServerResponse]) => {}
-  const arrival = new Promise<[IncomingMessage, ServerResponse]>((resolve) => {
-    arrived = resolve
-  })
+  const { promise: arrival, resolve: arrived } =
+    Promise.withResolvers<[IncomingMessage, ServerResponse]>()
   const socket = await connectTo((...exchange) => arrived(exchange))
   socket.write(request)
   const [incoming, outgoing] = await arrival

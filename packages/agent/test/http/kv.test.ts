@@ -391,10 +391,7 @@ describe('Large writes', () => {
     tags: 'slow',
   }, async () => {
     const api = apiOf()
-    let open = () => {}
-    const gate = new Promise<void>((resolve) => {
-      open = resolve
-    })
+    const { promise: gate, resolve: open } = Promise.withResolvers<void>()
     const write = api.store.put.bind(api.store)
     let held = 0
     api.store.put = async (key, value, options) => {

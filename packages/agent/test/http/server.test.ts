@@ -52,10 +52,7 @@ describe('A slow client', () => {
 
   test('that does not read its response is disconnected, and the unsent part of the response is dropped', async () => {
     let taken = 0
-    let dropped = (_bytes: number) => {}
-    const untilDropped = new Promise<number>((resolve) => {
-      dropped = resolve
-    })
+    const { promise: untilDropped, resolve: dropped } = Promise.withResolvers<number>()
     const server = await HttpServer.listen(
       { host: '127.0.0.1', port: 0 },
       (_, outgoing) => {

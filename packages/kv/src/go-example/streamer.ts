@@ -48,8 +48,7 @@ export class Streamer {
 
   add(key: string, update: Uint8Array, members: readonly Member[]): void {
     for (const { name } of members) {
-      const outbox = this.outboxes.get(name) ?? new Outbox()
-      this.outboxes.set(name, outbox)
+      const outbox = this.outboxes.getOrInsertComputed(name, () => new Outbox())
       const dropped = outbox.isFull && this.isStalled(name, outbox) ? outbox.makeRoom() : 0
       if (dropped > 0) this.missed(name, dropped, 'It is not answering, and its queue is full.')
       outbox.add(key, update)

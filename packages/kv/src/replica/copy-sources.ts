@@ -130,7 +130,11 @@ export class CopySources {
   restore({ sources, inherited }: UnfinishedCopy): void {
     if (sources.length + inherited.length === 0) return
     for (const { name, sum, offers } of sources) {
-      const source = { offer: offers.map(fromStored).at(0), sum, candidates: new WeakMap() }
+      const source: LostSource = {
+        offer: offers.map(fromStored).at(0),
+        sum,
+        candidates: new WeakMap(),
+      }
       if (!this.hasAll(source)) this.becomeLost(name, source)
     }
     this.inherited = InheritedCopy.awaiting(inherited)
@@ -183,7 +187,7 @@ export class CopySources {
    */
   interrupted(peer: ReplicaPeer): boolean {
     const { name, isCopied, sum = 0 } = peer
-    const source = { offer: this.offers.get(peer), sum, candidates: new WeakMap() }
+    const source: LostSource = { offer: this.offers.get(peer), sum, candidates: new WeakMap() }
     this.offers.delete(peer)
     if (isCopied || this.lost.has(name)) return false
     if (this.hasAll(source)) return true

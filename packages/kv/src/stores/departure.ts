@@ -115,7 +115,7 @@ export class Departure {
     })
     await Promise.race([Promise.all(transfers), timedOut])
     const present = new Set(sender.peers())
-    if (sender.isRelayed && [...holders].some((name) => present.has(name))) return []
+    if (sender.isRelayed && !present.isDisjointFrom(holders)) return []
     // Do not warn about a peer that has left on purpose. When the whole cluster shuts down, nobody
     // expects the remaining writes to be delivered.
     const counts = (name: string): boolean =>

@@ -156,8 +156,10 @@ export class Subscriptions {
 
   add(selection: Selection, subscriber: Subscriber): Subscription {
     const [table, name] = this.tableOf(selection)
-    const subscription = table.get(name) ?? new Subscription(this.log, selection)
-    table.set(name, subscription)
+    const subscription = table.getOrInsertComputed(
+      name,
+      () => new Subscription(this.log, selection),
+    )
     subscription.add(subscriber)
     return subscription
   }
@@ -185,8 +187,6 @@ export class Subscriptions {
   private tableOf(selection: Selection): [Map<string, Subscription>, string] {
     if ('key' in selection) return [this.byKey, selection.key]
     const { prefix } = selection
-    const table = this.byPrefix.get(prefix.length) ?? new Map<string, Subscription>()
-    this.byPrefix.set(prefix.length, table)
-    return [table, prefix]
+    return [this.byPrefix.getOrInsertComputed(prefix.length, () => new Map()), prefix]
   }
 }

@@ -47,7 +47,7 @@ export class Reassembly {
     link: Link,
     { lane, left, data }: FrameOf<'part'>,
   ): Uint8Array | undefined | false {
-    const known = [...this.frames].find((each) => each.link === link && each.lane === lane)
+    const known = this.frames.values().find((each) => each.link === link && each.lane === lane)
     if (known !== undefined && left === 0 && data.length === 0) {
       this.end(now, known)
       return undefined

@@ -59,8 +59,7 @@ export class LookupQueue {
   }
 
   private add(name: string): Lookup {
-    let settle: Lookup['settle'] = () => undefined
-    const answer = new Promise<Addresses>((resolve) => (settle = resolve))
+    const { promise: answer, resolve: settle } = Promise.withResolvers<Addresses>()
     const lookup = { name, answer, settle, callers: 0 }
     this.waiting.set(name, lookup)
     // The other names of the same join are queued in this turn, and may have to go first.
@@ -75,11 +74,11 @@ export class LookupQueue {
   private advance(): void {
     if (this.waiting.size === 0) return
     const rank = ({ name }: Lookup): number => this.slowAt.get(name) ?? UNTRIED
-    const next = [...this.waiting.values()].reduce((best, each) =>
-      rank(each) < rank(best) ? each : best,
-    )
+    const next = this.waiting
+      .values()
+      .reduce((best, each) => (rank(each) < rank(best) ? each : best))
     const mayPass = (other: Lookup): boolean => rank(next) === QUICK && rank(other) !== QUICK
-    if ([...this.running.values()].every(mayPass)) this.start(next)
+    if (this.running.values().every(mayPass)) this.start(next)
   }
 
   private start(lookup: Lookup): void {

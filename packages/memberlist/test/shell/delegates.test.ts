@@ -4,21 +4,6 @@ import { bytes, noise, text } from './bytes.ts'
 import { failure } from './errors.ts'
 import { addressOf, settle, VirtualCluster, view } from './virtual-cluster.ts'
 
-/** A promise that the test settles when it wants to. */
-function deferred<Value>(): {
-  promise: Promise<Value>
-  resolve: (value: Value) => void
-  reject: (error: Error) => void
-} {
-  let resolve: (value: Value) => void = () => undefined
-  let reject: (error: Error) => void = () => undefined
-  const promise = new Promise<Value>((onResolve, onReject) => {
-    resolve = onResolve
-    reject = onReject
-  })
-  return { promise, resolve, reject }
-}
-
 function warningsOf(list: Memberlist): string[] {
   const warnings: string[] = []
   list.on('warning', ({ code, text }) => warnings.push(`${code}: ${text}`))
@@ -226,11 +211,11 @@ describe('the alive delegate', () => {
 
   it('can answer asynchronously without blocking other members', async () => {
     await using cluster = new VirtualCluster()
-    const answers = new Map<string, ReturnType<typeof deferred<boolean>>>()
+    const answers = new Map<string, PromiseWithResolvers<boolean>>()
     const delegate: Delegate = {
       alive: ({ name }) => {
         if (name === 'a' || name === 'd') return true
-        const answer = answers.get(name) ?? deferred<boolean>()
+        const answer = answers.get(name) ?? Promise.withResolvers<boolean>()
         answers.set(name, answer)
         return answer.promise
       },
@@ -247,7 +232,7 @@ describe('the alive delegate', () => {
 
   it('has no effect if it answers after shutdown', async () => {
     await using cluster = new VirtualCluster()
-    const answer = deferred<boolean>()
+    const answer = Promise.withResolvers<boolean>()
     const delegate: Delegate = { alive: ({ name }) => (name === 'a' ? true : answer.promise) }
     const a = await cluster.start('a', { delegate })
     await cluster.join(await cluster.start('b'), a)
@@ -259,7 +244,7 @@ describe('the alive delegate', () => {
 
   it('is not called for a new member while too many earlier calls are still pending', async () => {
     await using cluster = new VirtualCluster()
-    const answer = deferred<boolean>()
+    const answer = Promise.withResolvers<boolean>()
     const asked: string[] = []
     const delegate: Delegate = {
       alive: ({ name }) => {

@@ -18,18 +18,16 @@ const ticksByClock = new WeakMap<Clock, Map<number, Tick>>()
  * as `TICK_MS`. All tasks of one tick share a timer.
  */
 export function afterAbout(clock: Clock, delayMs: number, run: () => void): CancelTimer {
-  const ticks = ticksByClock.get(clock) ?? new Map<number, Tick>()
-  ticksByClock.set(clock, ticks)
+  const ticks = ticksByClock.getOrInsertComputed(clock, () => new Map())
   const now = clock.now()
   const number = Math.round((now + Math.max(delayMs, TICK_MS)) / TICK_MS)
-  const tick: Tick = ticks.get(number) ?? {
+  const tick: Tick = ticks.getOrInsertComputed(number, () => ({
     tasks: new Set(),
     cancel: clock.after(number * TICK_MS - now, () => {
       ticks.delete(number)
       for (const each of tick.tasks) each.run()
     }),
-  }
-  ticks.set(number, tick)
+  }))
   const task = { run }
   tick.tasks.add(task)
   return () => {

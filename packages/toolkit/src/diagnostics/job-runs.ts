@@ -134,8 +134,7 @@ export class JobRuns {
     const byJob = new Map<string, Map<number, RunRecord>>()
     await eachInSlices(this.node, this.map, ([, record]) => {
       if (!isRunRecord(record)) return
-      const runs = byJob.get(record.job) ?? new Map<number, RunRecord>()
-      byJob.set(record.job, runs)
+      const runs = byJob.getOrInsertComputed(record.job, () => new Map())
       if (record.outcome !== 'undecided' || !runs.has(record.scheduledAt)) {
         runs.set(record.scheduledAt, record)
       }

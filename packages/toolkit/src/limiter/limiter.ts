@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
@@ -306,7 +306,7 @@ export function wholeKey(limiter: string, key: string): string {
  * the user name in a login.
  */
 function shortened(key: string): string {
-  return key.length <= LONGEST_KEY ? key : createHash('sha256').update(key).digest('base64')
+  return key.length <= LONGEST_KEY ? key : hash('sha256', key, 'base64')
 }
 
 function checked(name: string, options: LimiterOptions | undefined): LimiterOptions {

@@ -366,9 +366,9 @@ export class ObjectRouter implements Feature {
     const { view, clock } = this.node
     const isDone = (): boolean =>
       view.statusOf(context.from)?.isLeaving !== false &&
-      ![...this.routes.values()].some(
-        ({ entry, inFlight }) => inFlight > 0 && entry?.member === context.from,
-      )
+      !this.routes
+        .values()
+        .some(({ entry, inFlight }) => inFlight > 0 && entry?.member === context.from)
     while (!isDone() && context.isGone !== true) await sleep(clock, LEAVING_POLL_MS)
   }
 }

@@ -183,9 +183,7 @@ export class OnDemand {
   }
 
   private copyOf(name: string): MemberState {
-    const copy = this.copies.get(name) ?? this.createState(name, '', () => undefined)
-    this.copies.set(name, copy)
-    return copy
+    return this.copies.getOrInsertComputed(name, () => this.createState(name, '', () => undefined))
   }
 
   private createState(

@@ -121,7 +121,7 @@ export class Handlers implements Feature {
 
   finishHandlers(deadline: number): Promise<unknown> {
     this.isFinishing = true
-    const haveEnded = (): boolean => ![...this.running].some((each) => this.isAwaited(each))
+    const haveEnded = (): boolean => !this.running.values().some((each) => this.isAwaited(each))
     return this.node.leaving.until(haveEnded, deadline)
   }
 

@@ -63,7 +63,7 @@ export class MemoryStore {
 
   isHeld(token: bigint): boolean {
     const { now } = this.clock
-    return [...this.rows.values()].some((row) => row.token === token && row.expiresAt > now)
+    return this.rows.values().some((row) => row.token === token && row.expiresAt > now)
   }
 
   leasesOf(instanceId: string): string[] {

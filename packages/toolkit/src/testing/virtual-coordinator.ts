@@ -79,7 +79,7 @@ export class VirtualCoordinator implements Coordinator {
 
   /** Whether the lease with this token is still valid, so that other processes would be refused. */
   isHeld(token: bigint): boolean {
-    return [...this.stores.values()].some((store) => store.isHeld(token))
+    return this.stores.values().some((store) => store.isHeld(token))
   }
 
   /** The names of the valid leases that were granted to this process, whether or not it knows. */
@@ -100,8 +100,7 @@ export class VirtualCoordinator implements Coordinator {
     const { world } = this
     const { app } = context
     const leaseMs = this.leaseMs ?? context.leaseMs ?? LEASE_MS
-    const store = this.stores.get(app) ?? new MemoryStore(world)
-    this.stores.set(app, store)
+    const store = this.stores.getOrInsertComputed(app, () => new MemoryStore(world))
     const pool = new VirtualPool(runtime?.clock ?? world)
     const query = <Result>(
       kind: Statement['kind'],
@@ -142,13 +141,11 @@ export class VirtualCoordinator implements Coordinator {
   }
 
   private recordOf(app: string): StoreRecord {
-    const record = this.records.get(app) ?? {
+    return this.records.getOrInsertComputed(app, () => ({
       id: String(++recordCount).padStart(8, '0'),
       location: NAME,
       isEstablished: false,
-    }
-    this.records.set(app, record)
-    return record
+    }))
   }
 
   /**

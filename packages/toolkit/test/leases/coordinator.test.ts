@@ -158,8 +158,7 @@ it.each(['their work ends', 'the process exits'])(
       return { ...connection, leases: { ...connection.leases, release } }
     }
     const holder = await world.join({ coordinator: { ...engine, connect } })
-    let finish = () => undefined
-    const done = new Promise((resolve) => (finish = resolve))
+    const { promise: done, resolve: finish } = Promise.withResolvers<void>()
     for (let index = 0; index < 20; index++) void holder.cluster.lock(`lock ${index}`, () => done)
     await world.advance(3_000)
     if (ending === 'the process exits') await holder.exit()

@@ -22,8 +22,8 @@ it('running work keeps a process alive after it is asked to stop, but subscripti
   const { keepAlive, isKept } = open()
   keepAlive.hold()
   expect(isKept()).toBe(true)
-  let finish: () => void = () => undefined
-  const work = keepAlive.during(new Promise<void>((resolve) => (finish = resolve)))
+  const { promise, resolve: finish } = Promise.withResolvers<void>()
+  const work = keepAlive.during(promise)
   keepAlive.ending()
   expect(isKept()).toBe(true)
   finish()

@@ -110,7 +110,7 @@ function withOutcome(error: unknown, outcome: string): unknown {
 
 /** Refuses settings that would be stored differently in a map. */
 function checkNoStrings(quoted: Settings): void {
-  if (![...quoted.values()].some(isQuoted)) return
+  if (!quoted.values().some(isQuoted)) return
   const text =
     'No process of the application answered, so the agent cannot tell whether the prefix is a map, which stores strings differently.'
   throw new CommandFailure(exitCodes.failed, 'ERR_TIMEOUT', text, 'Try again.')

@@ -42,8 +42,7 @@ export function vocabularyOf(
   const next = new Map<string, Word[]>()
   const flags = new Map<string, Word[]>()
   const add = (path: string, text: string, meaning: string) => {
-    const words = next.get(path) ?? []
-    next.set(path, words)
+    const words = next.getOrInsert(path, [])
     if (!words.some((word) => word.text === text)) words.push({ text, meaning })
   }
   for (const { name, summary, flags: all } of commands) {

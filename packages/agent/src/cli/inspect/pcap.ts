@@ -107,8 +107,7 @@ class CapturedStreams {
       this.connections.set(key, connection)
     }
     const { sides } = connection
-    const side: Side = sides.get(from) ?? { base: undefined, pieces: [] }
-    sides.set(from, side)
+    const side = sides.getOrInsert(from, { base: undefined, pieces: [] })
     if (begins) {
       side.base = sequence
       connection.client = opens ? from : to

@@ -28,8 +28,7 @@ export function applicationHealth(snapshot: Snapshot): VerdictJson[] {
     const members = affected.map(([name]) => name).sort()
     const namesByMessage = new Map<string, string[]>()
     for (const [name, reasons] of affected) {
-      for (const { message } of reasons)
-        namesByMessage.set(message, [...(namesByMessage.get(message) ?? []), name])
+      for (const { message } of reasons) namesByMessage.getOrInsert(message, []).push(name)
     }
     const steps: VerdictJson['steps'] = [...namesByMessage]
       .slice(0, MAX_STEPS)

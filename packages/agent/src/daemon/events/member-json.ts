@@ -9,8 +9,7 @@ const known = new WeakMap<Member, MemberJson>()
 
 export function memberJson(member: Member, now: number = Date.now()): MemberJson {
   const { suspicion } = member
-  const json = known.get(member) ?? settled(member)
-  known.set(member, json)
+  const json = known.getOrInsertComputed(member, settled)
   if (suspicion === undefined) return json
   const { from, deadline } = suspicion
   return {

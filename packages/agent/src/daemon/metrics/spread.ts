@@ -35,7 +35,7 @@ export function spreadJson(spread: Spread, { list, failures }: Replicas): Spread
     startedAt: new Date(spread.startedAt).toISOString(),
     expected: spread.expected,
     members: spread.members.map(({ name, afterMs }) => ({ name, afterMs: roundedMs(afterMs) })),
-    missing: [...all].filter((name) => !holders.has(name)),
+    missing: [...all.difference(holders)],
   }
 }
 

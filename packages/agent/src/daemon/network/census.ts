@@ -51,8 +51,7 @@ export class Census {
     const byName = new Map<string, TopicsJson['topics'][number]>()
     for (const [member, { topics }] of answers) {
       for (const { name, gaps, listeners, published } of topics) {
-        const topic = byName.get(name) ?? { name, publishers: [], subscribers: [], gaps: 0 }
-        byName.set(name, topic)
+        const topic = byName.getOrInsert(name, { name, publishers: [], subscribers: [], gaps: 0 })
         if (published > 0) topic.publishers.push({ member, messages: published })
         if (listeners > 0) topic.subscribers.push(member)
         topic.gaps += gaps
@@ -83,8 +82,7 @@ export class Census {
     const singletons = new Map<string, OwnersJson['singletons'][number]>()
     for (const { id, member, value } of this.node?.state.list(SINGLETON) ?? []) {
       const name = id.slice(SINGLETON.length)
-      const singleton = singletons.get(name) ?? { name, runsAt: [], waitsAt: [] }
-      singletons.set(name, singleton)
+      const singleton = singletons.getOrInsert(name, { name, runsAt: [], waitsAt: [] })
       const members = value === 'waits' ? singleton.waitsAt : singleton.runsAt
       members.push(member)
     }

@@ -380,7 +380,7 @@ export class Seeds {
     const { emitter } = this.node.events
     emitter.off('join', this.onArrival).off('alive', this.onArrival)
     const isVacant = (seed: Seed): boolean => seed.former !== undefined || seed.vacatedAt > LONG_AGO
-    if ([...this.byEndpoint.values()].some(isVacant)) {
+    if (this.byEndpoint.values().some(isVacant)) {
       emitter.on('join', this.onArrival).on('alive', this.onArrival)
     }
   }

@@ -4,7 +4,5 @@ export function shared<Result>(
   key: string,
   start: () => Promise<Result>,
 ): Promise<Result> {
-  const result = running.get(key) ?? start().finally(() => running.delete(key))
-  running.set(key, result)
-  return result
+  return running.getOrInsertComputed(key, () => start().finally(() => running.delete(key)))
 }

@@ -73,8 +73,7 @@ export class Drain {
 
   private async notify(name: string): Promise<void> {
     const { clock, engine } = this.parts
-    let confirm: (isConfirmed: true) => void
-    const confirmed = new Promise<true>((resolve) => (confirm = resolve))
+    const { promise: confirmed, resolve: confirm } = Promise.withResolvers<true>()
     // Every notice stays valid, because a busy or distant peer answers later than we repeat.
     const endings: (() => void)[] = []
     for (let peer = this.awaited(name); peer !== undefined; peer = this.awaited(name)) {

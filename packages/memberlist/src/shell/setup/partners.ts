@@ -59,8 +59,7 @@ export function partnerHook(parts: Parts): ChoosePartners<KnownMember> {
   // candidates.
   const lists = new WeakMap<readonly KnownMember[], readonly Member[]>()
   const ask: ChoosePartners<KnownMember> = (choice) => {
-    const candidates = lists.get(choice.candidates) ?? choice.candidates.map(snapshot)
-    lists.set(choice.candidates, candidates)
+    const candidates = lists.getOrInsertComputed(choice.candidates, (all) => all.map(snapshot))
     const chosen: unknown = parts.delegate.choosePartners?.({
       ...choice,
       local: snapshot(choice.local),

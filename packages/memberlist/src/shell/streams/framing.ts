@@ -40,8 +40,7 @@ const waitingReaders = new WeakMap<Clock, (() => void)[]>()
  * the event loop, however much data the peers send.
  */
 function takeTurn(clock: Clock): Promise<void> {
-  const readers = waitingReaders.get(clock) ?? []
-  waitingReaders.set(clock, readers)
+  const readers = waitingReaders.getOrInsert(clock, [])
   const nextReader = (): void => {
     readers.shift()?.()
     if (readers.length > 0) clock.defer(nextReader)

@@ -56,9 +56,8 @@ export class PeerQueues {
       waiting: new Set(),
       progressedAt: Number.NEGATIVE_INFINITY,
     }
-    let settle: (isTurn: boolean) => void
     let cancel: CancelTimer | undefined
-    const turn = new Promise<boolean>((resolve) => (settle = resolve))
+    const { promise: turn, resolve: settle } = Promise.withResolvers<boolean>()
     const own = { width, bytes, startedAt: 0, start: () => settle(true) }
     const checkProgress = (): void => {
       const leftMs = queue.progressedAt + stallMs - clock.now()

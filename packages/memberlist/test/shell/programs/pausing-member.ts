@@ -41,17 +41,14 @@ const list = await Memberlist.create({
   ...quick,
   enableCompression: false,
 })
-let awake: (() => void) | undefined
-const paused = new Promise<void>((resolve) => {
-  awake = resolve
-})
+const { promise: paused, resolve: awake } = Promise.withResolvers<void>()
 list.on('event', (event) => {
   const { type } = event
   if ('member' in event) write({ type, name: event.member.name })
   else if (type === 'pause') write({ type, pausedMs: event.pausedMs })
   else if (type === 'health') write({ type, score: event.score })
   else if (type === 'warning') write({ type, code: event.code })
-  if (type === 'pause') awake?.()
+  if (type === 'pause') awake()
 })
 await list.join([address])
 

@@ -126,7 +126,7 @@ export class DatabaseDiscovery implements Discovery {
     )
     this.firstListedAt ??= systemClock.now()
     if (systemClock.now() < this.firstListedAt + LISTED_MS) {
-      suggest?.([...expired].filter((address) => !listed.has(address)))
+      suggest?.([...expired.difference(listed)])
     }
     return [...listed]
   }

@@ -228,14 +228,13 @@ export class Pool<Connection extends PooledConnection> {
     const hasAnswered = (each: Connection): boolean =>
       each.server === server.id && systemClock.now() < each.answeredAt + STILL_THERE_MS
     const isInDoubt = (): boolean =>
-      ![...all].some(hasAnswered) &&
-      [...this.running.values()].some(({ signal }) => !signal.aborted)
+      !all.values().some(hasAnswered) && this.running.values().some(({ signal }) => !signal.aborted)
     const isOther = (): boolean => server.differsFrom(connection.server)
     // We switch to a different server only if the current one has stopped answering. A login can be
     // faster than the statements that are running on the current server. So wait briefly for their
     // replies before deciding.
     await this.answers.until(() => !isOther() || !isInDoubt(), STILL_THERE_MS)
-    if (!isOther() || ![...all].some(hasAnswered)) return this.follow(connection)
+    if (!isOther() || !all.values().some(hasAnswered)) return this.follow(connection)
     this.warn(TWO_SERVERS)
     throw new Error('a new connection reaches a different database server')
   }

@@ -1,4 +1,4 @@
-import { createHash, randomUUID } from 'node:crypto'
+import { hash, randomUUID } from 'node:crypto'
 import type { StoreRegistry } from '../../leases/store/coordinator.ts'
 
 interface RecordRow {
@@ -26,7 +26,7 @@ export function registryOf(table: RecordTable): StoreRegistry {
     const row = await table.find(signal)
     if (row === undefined) return await table.create(randomUUID(), signal).then(() => read(signal))
     const { identity, location, isEstablished } = row
-    const id = createHash('sha256').update(identity.join()).digest('hex').slice(0, 12)
+    const id = hash('sha256', identity.join(), 'hex').slice(0, 12)
     return { id, location, isEstablished }
   }
   return {

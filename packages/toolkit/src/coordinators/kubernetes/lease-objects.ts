@@ -1,4 +1,4 @@
-import { createHash, randomUUID } from 'node:crypto'
+import { hash, randomUUID } from 'node:crypto'
 import { systemClock } from '@hearsay/memberlist/internal'
 import { CLAIM_RETENTION_MS, type LeaseRequest } from '../../leases/store/lease-store.ts'
 import { storedName } from '../records.ts'
@@ -159,8 +159,7 @@ export class LeaseObjects {
   }
 
   private objectName(name: string): string {
-    const hash = createHash('sha256').update(JSON.stringify([this.app, name]))
-    return `hearsay-${hash.digest('hex').slice(0, 40)}`
+    return `hearsay-${hash('sha256', JSON.stringify([this.app, name]), 'hex').slice(0, 40)}`
   }
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { type Dialect, SqlDatabase } from '../database/sql-database.ts'
 import { prepareTables } from './schema.ts'
 
@@ -63,5 +63,5 @@ export function bytes(text: string): string {
  * name can be too long for an index.
  */
 export function idOf(app: string, name: string): string {
-  return createHash('sha256').update(`${app}\n${name}`).digest('hex')
+  return hash('sha256', `${app}\n${name}`, 'hex')
 }

@@ -225,9 +225,7 @@ export class CountHandover<Copy extends Keyed> {
       const owner = this.peers.otherOwner(key)
       const copy = owner === undefined ? undefined : this.table.copy(key)
       if (owner === undefined || copy === undefined) continue
-      const copies = byOwner.get(owner) ?? []
-      byOwner.set(owner, copies)
-      copies.push(copy)
+      byOwner.getOrInsert(owner, []).push(copy)
     }
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
       if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { isPromise } from '@hearsay/memberlist/internal'
 import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { BYTES } from '../../codec/values.ts'
@@ -56,7 +56,7 @@ export class OwnerPeers {
     if (owners !== this.digested) {
       this.digested = owners
       const names = JSON.stringify(owners.toSorted())
-      this.digest = createHash('sha256').update(names).digest('base64').slice(0, 8)
+      this.digest = hash('sha256', names, 'base64').slice(0, 8)
     }
     return this.digest
   }

@@ -34,10 +34,9 @@ export class SlowOwners implements Feature {
     if (this.node.membership.get(owner) === undefined) return
     const now = this.node.clock.now()
     this.forgetRecovered(now)
-    const streak = this.streaks.get(owner) ?? { firstAt: now, lastAt: now, timeouts: 0 }
+    const streak = this.streaks.getOrInsert(owner, { firstAt: now, lastAt: now, timeouts: 0 })
     streak.lastAt = now
     streak.timeouts++
-    this.streaks.set(owner, streak)
   }
 
   reasons(): HealthReason[] {

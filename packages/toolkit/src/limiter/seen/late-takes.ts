@@ -159,9 +159,7 @@ export class LateTakes {
     const { peers } = this
     const { owner } = waiting
     const order = ++this.lamportTime
-    const undecided = this.undecided.get(owner) ?? { announcements: 0, held: [] }
-    undecided.announcements++
-    this.undecided.set(owner, undecided)
+    this.undecided.getOrInsert(owner, { announcements: 0, held: [] }).announcements++
     this.unannounced.delete(waiting)
     waiting.order = isOnTime ? order : Number.POSITIVE_INFINITY
     const others = peers.remembering.filter((member) => member !== owner)

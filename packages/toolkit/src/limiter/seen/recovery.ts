@@ -206,9 +206,7 @@ export class CountRecovery {
       else {
         const lacking = seen.talliesFor(key, isLeaving ? undefined : peers.instanceOf(member))
         if (!lacking.some(({ isUsedUp }) => isUsedUp || !isLeaving)) continue
-        const all = byOwner.get(member) ?? []
-        byOwner.set(member, all)
-        all.push(...lacking)
+        byOwner.getOrInsert(member, []).push(...lacking)
       }
     }
     return byOwner

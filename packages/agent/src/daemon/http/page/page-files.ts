@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, extname, join, sep } from 'node:path'
@@ -51,9 +51,8 @@ export class PageFiles {
         .replace(/\.(br|gz)$/, '')
         .replace(/^\/index\.html$/, '/')
       const bytes = new Uint8Array(readFileSync(path))
-      const tag = createHash('sha256').update(bytes).digest('base64url').slice(0, 22)
-      const file = this.files.get(url) ?? (new Map() as PageFile)
-      this.files.set(url, file.set(encoding, { bytes, tag }))
+      const tag = hash('sha256', bytes, 'base64url').slice(0, 22)
+      this.files.getOrInsert(url, new Map()).set(encoding, { bytes, tag })
     }
   }
 

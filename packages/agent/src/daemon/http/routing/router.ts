@@ -85,9 +85,7 @@ export class Router {
   constructor(routes: readonly Route[]) {
     const places = new Map<string, PathRoutes>()
     for (const route of routes) {
-      const place = places.get(route.path) ?? new PathRoutes(route.path)
-      places.set(route.path, place)
-      place.add(route)
+      places.getOrInsertComputed(route.path, (path) => new PathRoutes(path)).add(route)
     }
     for (const [path, place] of places) {
       if (place.isFixed) this.fixed.set(path, { place, parameters: {} })
