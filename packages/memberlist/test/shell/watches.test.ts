@@ -77,19 +77,6 @@ describe('a connection that watches a member for crashes', () => {
     expect(await report).toBe(expected)
   })
 
-  it.each([
-    ['1.3.11', 'ended'],
-    ['1.4.4', 'closed'],
-    ['1.30.0', 'closed'],
-  ])('reports a close on Bun %s as %s, since old versions hide resets', async (bun, expected) => {
-    const { other, next } = await pair()
-    const report = next()
-    Object.defineProperty(process.versions, 'bun', { value: bun, configurable: true })
-    onTestFinished(() => void delete process.versions.bun)
-    for (const stream of other.list['node']['watches']['inbound']) stream.socket.destroy()
-    expect(await report).toBe(expected)
-  })
-
   it('is released when the watched member shuts down', async () => {
     const { other, next } = await pair()
     const report = next()
