@@ -54,7 +54,9 @@ describe.each([
       }),
     )
     const url = `postgres://shop@${await listening(server)}/shop?sslmode=verify-full&sslrootcert=${caFile}`
-    await expect(firstClaim(postgres(url))).rejects.toThrow(isTrusted ? 'terminated' : 'DNS name')
+    await expect(firstClaim(postgres(url))).rejects.toThrow(
+      isTrusted ? 'terminated' : "not in the cert's list",
+    )
   })
 
   it('is verified correctly by the TLS transport', async () => {
