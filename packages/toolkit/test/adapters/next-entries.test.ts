@@ -11,7 +11,10 @@ import { internalsOf } from '../../src/adapters/support/internals.ts'
 import { anything } from '../../src/common/shapes.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 
-const MANIFEST = '{"preview":{"previewModeId":"secret"},"notFoundRoutes":["/draft"]}'
+const PREVIEW = { previewModeId: 'secret' }
+const MANIFEST = { notFoundRoutes: ['/draft'] }
+/** The files of Next.js 16.5, without the manifest's deprecated `preview`. */
+const FILES = { 'prerender-manifest.json': MANIFEST, 'server/preview-props.json': PREVIEW }
 const page = (html) => ({ kind: 'PAGES', html })
 const tagged = (html) => ({ kind: 'APP_PAGE', html, headers: { 'x-next-cache-tags': 'price' } })
 const data = (html) => ({ kind: 'FETCH', html })
@@ -19,12 +22,17 @@ const data = (html) => ({ kind: 'FETCH', html })
 async function start() {
   const world = new Deployment()
   onTestFinished(() => world[Symbol.asyncDispose]())
-  const join = async (build = 'first') => {
+  const join = async (build = 'first', manifests = FILES) => {
     // With this heap, the cluster keeps 128 records, and a process keeps 128 KiB of copies.
     const process = await world.join({}, { heapBytes: 2 ** 22 })
     const { node } = internalsOf(process.cluster)
-    const files = { readFileSync: (path) => (path.includes('prerender') ? MANIFEST : build) }
-    const fs = build === 'none' ? undefined : files
+    const readFileSync = (path) => {
+      const name = path.replace('/../', '')
+      if (!name.includes('pre')) return build
+      if (name in manifests) return JSON.stringify(manifests[name])
+      throw new Error(`ENOENT: ${name}`)
+    }
+    const fs = build === 'none' ? undefined : { readFileSync }
     const cache = new Map<string, object>([
       ['/tea', { value: page('built'), lastModified: 1 }],
       ['/coffee', { value: page('built'), lastModified: 1 }],
@@ -344,6 +352,57 @@ describe('a res.revalidate() that fails', () => {
     await one.begin('/tea', 'secret')
     await world.advance(100)
     expect(await two.shows('/tea')).toBe('stale built')
+  })
+})
+
+describe('the secret of res.revalidate()', () => {
+  function watchLog() {
+    const log = vi.spyOn(console, 'error').mockImplementation(() => {})
+    onTestFinished(() => log.mockRestore())
+    return log
+  }
+  const withPreview = (preview) => ({ 'prerender-manifest.json': { ...MANIFEST, preview } })
+
+  it.each([
+    ['preview-props.json', FILES],
+    ['the manifest of an older Next.js', withPreview(PREVIEW)],
+    ['preview-props.json first', { ...FILES, ...withPreview({ previewModeId: 'unused' }) }],
+  ])('is read from %s', async (_, files) => {
+    const log = watchLog()
+    const { join, one } = await start()
+    await (await join('first', files)).revalidate('/tea', page('new'))
+    expect(await one.shows('/tea')).toBe('new')
+    expect(log).not.toHaveBeenCalled()
+  })
+
+  it.each([
+    ["cannot read the build's secret", withPreview(undefined)],
+    ["cannot read the build's secret", withPreview({ previewModeId: ['secret'] })],
+    ["cannot read the build's secret", {}],
+    ["did not have this build's secret", withPreview({ previewModeId: 'other' })],
+  ])('causes one error in the log if it is unknown: %s (%#)', async (reason, files) => {
+    const log = watchLog()
+    const { join, one } = await start()
+    const alone = await join('first', files)
+    expect(await alone.shows('/tea')).toBe('built')
+    expect(log).not.toHaveBeenCalled()
+    for (const html of ['new', 'newer']) await alone.revalidate('/tea', page(html))
+    expect([await alone.shows('/tea'), await one.shows('/tea')]).toEqual(['newer', 'built'])
+    expect(log.mock.calls).toEqual([[expect.stringContaining(reason)]])
+  })
+
+  it.each([
+    ['an error in the log if Next.js passes no headers', {}, 1],
+    [
+      'no error under next dev',
+      { dev: true, _requestHeaders: { 'x-prerender-revalidate': '' } },
+      0,
+    ],
+  ])('causes %s', async (_, context, errors) => {
+    const log = watchLog()
+    const { one } = await start()
+    await one.entries.get({ context, reads: new Map() }, '/tea', async () => one.cache.get('/tea'))
+    expect(log).toHaveBeenCalledTimes(errors)
   })
 })
 

@@ -7,6 +7,8 @@ declare module 'next/dist/server/lib/incremental-cache/file-system-cache.js' {
     readonly softTags?: readonly string[]
   }
   export interface Context {
+    /** Whether this is `next dev`. */
+    readonly dev?: boolean
     readonly serverDistDir?: string
     readonly fs?: { readFileSync(path: string, encoding: 'utf8'): string }
     readonly _requestHeaders?: Readonly<Record<string, unknown>>

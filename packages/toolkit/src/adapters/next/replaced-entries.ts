@@ -84,6 +84,7 @@ export class ReplacedEntries {
   /** The entries that were stored up to this time count as outdated. */
   private allUpTo = NEVER
   private knownBuild: Build | undefined
+  private readonly reported = new Set<string>()
 
   constructor(node: ClusterNode, cache: LocalCache, announce: ReplacedEntries['announce']) {
     this.cache = cache
@@ -245,9 +246,25 @@ export class ReplacedEntries {
     this.copies.dropAll()
   }
 
-  private isOnDemand({ context }: Visit): boolean {
-    const given = context._requestHeaders?.['x-prerender-revalidate']
-    return given !== undefined && given === this.build()?.secret
+  private isOnDemand({ context: { dev, _requestHeaders: headers } }: Visit): boolean {
+    const given = headers?.['x-prerender-revalidate']
+    // `next dev` has no build, and renders each page anew for every visit.
+    if (dev === true || (headers !== undefined && given === undefined)) return false
+    const secret = this.build()?.secret
+    if (headers === undefined) this.reportLocal('Next.js does not show it the headers of requests')
+    else if (secret === undefined) this.reportLocal("it cannot read the build's secret")
+    else if (given !== secret) this.reportLocal("a request did not have this build's secret")
+    else return true
+    return false
+  }
+
+  /** Logs each reason only once, because any visitor can send the header of `res.revalidate()`. */
+  private reportLocal(reason: string): void {
+    if (this.reported.has(reason)) return
+    this.reported.add(reason)
+    console.error(
+      `hearsay: res.revalidate() may reach only this process. The cache handler cannot recognize it, because ${reason}. If you have upgraded Next.js, upgrade hearsay too.`,
+    )
   }
 
   private build(): Build | undefined {
