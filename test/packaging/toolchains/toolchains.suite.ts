@@ -55,10 +55,8 @@ describe('every entry point works', () => {
   })
 
   it('in Jest', async () => {
-    // Jest cannot require a package that has only ES modules, such as bentocache and Nest 12.
-    const names = entryPoints.filter(
-      (name) => !['hearsay/bentocache', 'hearsay/nestjs'].includes(name),
-    )
+    // Jest cannot require a package that has only ES modules, such as Nest 12.
+    const names = entryPoints.filter((name) => name !== 'hearsay/nestjs')
     writeFileSync(join(project, 'entries.json'), JSON.stringify(names))
     const report = await inProject(tool('jest/bin/jest.js'), '--json', '--testTimeout=120000')
     expect(JSON.parse(report)).toMatchObject({ numPassedTests: names.length + 1 })

@@ -1,16 +1,13 @@
 import { unref } from '@hearsay/memberlist/internal'
-import type { CacheBusMessage, CreateBusDriverResult } from 'bentocache/types'
+import type { BentoCachePlugin, CacheBusMessage, CreateBusDriverResult } from 'bentocache/types'
 import { calls } from '../common/calls.generated.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
-import { Tags, watchStores } from './bentocache/tags.ts'
+import { type Stores, Tags } from './bentocache/tags.ts'
 import { Channel } from './channel/channel.ts'
 import { snapshot } from './channel/snapshot.ts'
-import { checkHost } from './support/check-host.ts'
 import { internalsOf } from './support/internals.ts'
 import { fitName } from './support/names.ts'
 import { type AdapterOptions, clusterOf } from './support/options.ts'
-
-checkHost('bentocache')
 
 type Bus = ReturnType<CreateBusDriverResult['factory']>
 type Message = Parameters<Bus['publish']>[1]
@@ -38,12 +35,13 @@ class HearsayBus implements Bus {
   private id = ''
   private readonly stops = new Map<string, () => void>()
   private readonly options: AdapterOptions
-  private readonly tags = new Tags()
+  private readonly tags: Tags
   private retry = (): void => undefined
   private retryTimer: NodeJS.Timeout | undefined
 
-  constructor(options: AdapterOptions) {
+  constructor(options: AdapterOptions, stores: Stores | undefined) {
     this.options = options
+    this.tags = new Tags(stores)
   }
 
   setId(id: string): this {
@@ -96,7 +94,7 @@ class HearsayBus implements Bus {
         ({ by, message }) => {
           if (by === this.id) return
           if (heard !== undefined && heard.size < MAX_NAMESPACES) heard.add(message.namespace)
-          this.tags.receive(message, listener as (message: unknown) => unknown)
+          this.tags.receive(channel, message, listener as (message: unknown) => unknown)
         },
         { missed },
       ),
@@ -176,14 +174,26 @@ async function open(channel: string, options: AdapterOptions) {
  * clears its own cache.
  *
  * ```ts
- * bentostore().useL1Layer(memoryDriver()).useBus(hearsayBusDriver())
+ * const bus = hearsayBusDriver()
+ * const memory = bentostore().useL1Layer(memoryDriver()).useBus(bus)
+ * const cache = new BentoCache({ default: 'memory', stores: { memory }, plugins: [bus] })
  * ```
+ *
+ * The driver is also a plugin. Unless it is listed under `plugins`, another process's `deleteByTag`
+ * clears the whole namespace in this process's memory, including its grace values.
  */
-export function hearsayBusDriver(options: AdapterOptions = {}): CreateBusDriverResult {
+export function hearsayBusDriver(
+  options: AdapterOptions = {},
+): CreateBusDriverResult & BentoCachePlugin {
   calls.check('hearsayBusDriver', arguments)
-  watchStores()
-  // Turn off bentocache's own retry timer, which would keep the process running after it has left
-  // the cluster.
-  const retryQueue = { enabled: true, retryInterval: false } as const
-  return { options: { retryQueue }, factory: () => new HearsayBus(options ?? {}) }
+  let stores: Stores | undefined
+  return {
+    // Turn off bentocache's own retry timer, which would keep the process running after it has left
+    // the cluster.
+    options: { retryQueue: { enabled: true, retryInterval: false } },
+    factory: () => new HearsayBus(options ?? {}, stores),
+    register(bentocache) {
+      stores = bentocache
+    },
+  }
 }

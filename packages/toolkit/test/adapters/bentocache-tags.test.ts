@@ -12,19 +12,23 @@ import { internalsOf } from '../../src/adapters/support/internals.ts'
 import { virtualCluster } from './virtual.ts'
 
 const TOPIC = 'bentocache.notifications:store'
+const METHODS = Object.getOwnPropertyDescriptors(BentoCache.prototype)
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }))
 afterEach(() => void vi.useRealTimers())
 
-function open(cluster, { config = {}, memory = {}, directory = undefined } = {}) {
+function open(cluster, { config = {}, memory = {}, directory = undefined, ...more } = {}) {
+  const { name = 'store', bus = cluster && hearsayBusDriver({ cluster }), isPlugin = true } = more
   const store = bentostore().useL1Layer(memoryDriver(memory))
   // biome-ignore lint/correctness/useHookAtTopLevel: This is not a React hook.
   if (directory) store.useL2Layer(fileDriver({ directory, pruneInterval: false }))
   // biome-ignore lint/correctness/useHookAtTopLevel: This is not a React hook.
-  if (cluster) store.useBus(hearsayBusDriver({ cluster }))
-  const bento = new BentoCache({ default: 'store', stores: { store }, ...config })
+  if (bus) store.useBus(bus)
+  const stores = { unused: bentostore().useL1Layer(memoryDriver()), [name]: store }
+  const plugins = bus && isPlugin ? [bus] : []
+  const bento = new BentoCache({ default: 'unused', stores, plugins, ...config })
   onTestFinished(() => bento.disconnectAll())
-  return bento.use()
+  return bento.use(name)
 }
 
 async function start() {
@@ -45,7 +49,7 @@ async function readAll(cache, factory) {
   for (const place of placesOf(cache)) {
     for (const [key, tags] of Object.entries(TAGS)) {
       const options = { key, tags, factory, ttl: '1h', skipBusNotify: true }
-      answers.push(await place.getOrSet(options).catch(() => 'failed'))
+      answers.push(await Promise.try(() => place.getOrSet(options)).catch(() => 'failed'))
     }
   }
   return answers
@@ -62,6 +66,7 @@ it.each([
   ['a nested namespace', 2, {}],
   ['a cache with grace values', 0, { config: { grace: '6h', graceBackoff: 0, timeout: '1m' } }],
   ['a cache whose prefix has a colon', 1, { config: { prefix: 'my:shop' } }],
+  ['a store whose name has a colon', 0, { name: 'my:store' }],
   ['a cache without a prefix', 0, { config: { prefix: '' } }],
   ['a namespace of a cache without a prefix', 1, { config: { prefix: '' } }],
   ['a cache with its own serializer', 0, { config: { serializer } }],
@@ -113,13 +118,15 @@ it('deleteByTag sends only its own message, in its released form', async () => {
 })
 
 it.each([
-  ['drops the tagged value', undefined],
-  ['keeps a value that is written before its message arrives', 2],
-])('with an L2 cache, deleteByTag %s', async (_, value) => {
+  ['drops the tagged value', undefined, true],
+  ['drops the tagged value without the plugin', undefined, false],
+  ['keeps a value that is written before its message arrives', 2, true],
+  ['keeps that value without the plugin', 2, false],
+])('with an L2 cache, deleteByTag %s', async (_, value, isPlugin) => {
   const { members, settle } = await start()
   const directory = mkdtempSync(join(tmpdir(), 'hearsay-tags-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const [one, other] = members.map((cluster) => open(cluster, { directory }))
+  const [one, other] = members.map((cluster) => open(cluster, { directory, isPlugin }))
   await other.set({ ...price, value: 1 })
   await other.get(price)
   await settle()
@@ -130,16 +137,43 @@ it.each([
   expect(await other.get(price)).toBe(value)
 })
 
-it('deleteByTag clears the namespace of a bus that does not know its cache', async () => {
-  const { members, settle } = await start()
-  const listener = vi.fn()
-  await Promise.all([
-    hearsayBusDriver({ cluster: members[1] }).factory({}).subscribe(TOPIC, listener),
-    settle(),
-  ])
-  await open(members[0]).deleteByTag({ tags: ['prices'] })
-  await settle()
-  expect(listener.mock.calls).toEqual([[{ type: 'clear', keys: [], namespace: 'bentocache' }]])
+describe('deleteByTag at a replica that cannot reach its cache', () => {
+  /** Returns a tagged and an untagged value of each reader, after the writer's `deleteByTag`. */
+  async function afterDeletion(settle, writer, ...readers) {
+    for (const reader of readers) {
+      await reader.set({ ...price, value: 1 })
+      await reader.set({ ...price, key: 'stock', tags: [], value: 1 })
+    }
+    await settle()
+    await writer.deleteByTag({ tags: ['prices'] })
+    await settle()
+    const keys = ['price', 'stock']
+    return Promise.all(readers.flatMap((reader) => keys.map((key) => reader.get({ key }))))
+  }
+
+  it.each([0, 1, 2])('clears only namespace %i and those inside it', async (place) => {
+    const { members, settle } = await start()
+    const [one, other] = members.map((cluster) => placesOf(open(cluster, { isPlugin: false })))
+    expect(await afterDeletion(settle, one[place], ...other)).toEqual(
+      other.flatMap((_, at) => (at < place ? [1, 1] : [undefined, undefined])),
+    )
+  })
+
+  it('clears the namespace if the driver is the plugin of another BentoCache', async () => {
+    const { members, settle } = await start()
+    const bus = hearsayBusDriver({ cluster: members[1] })
+    const readers = [true, false].map((isPlugin) => open(members[1], { bus, isPlugin }))
+    const values = await afterDeletion(settle, open(members[0]), ...readers)
+    expect(values).toEqual([undefined, 1, undefined, undefined])
+  })
+
+  it('clears the namespace only while the cache fails', async () => {
+    const { members, settle } = await start()
+    const [one, other] = members.map((cluster) => open(cluster))
+    vi.spyOn(other, 'setForever').mockImplementationOnce(down)
+    expect(await afterDeletion(settle, one, other)).toEqual([undefined, undefined])
+    expect(await afterDeletion(settle, one, other)).toEqual([undefined, 1])
+  })
 })
 
 it('a cache that has missed a message clears a namespace when it is first recorded', async () => {
@@ -153,11 +187,10 @@ it('a cache that has missed a message clears a namespace when it is first record
   expect(await other.get(price)).toBeUndefined()
 })
 
-it('hearsayBusDriver wraps BentoCache.use only once', () => {
-  hearsayBusDriver()
-  const { use } = BentoCache.prototype
-  hearsayBusDriver()
-  expect(BentoCache.prototype.use).toBe(use)
+it('hearsayBusDriver leaves the class BentoCache unchanged', async () => {
+  const { members } = await start()
+  open(members[0])
+  expect(Object.getOwnPropertyDescriptors(BentoCache.prototype)).toEqual(METHODS)
 })
 
 describe('a bentocache bus', () => {
