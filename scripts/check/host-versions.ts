@@ -1,14 +1,14 @@
-// The adapters' tests with the newest and the oldest supported release of each host, and beside the
+// The adapters' tests with the installed and the oldest tested release of each host, and beside the
 // adapters of hearsay's last release. Next.js has a suite of its own.
 //   node --import ./scripts/typescript.mjs scripts/check/host-versions.ts
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { supportedHosts } from '../../packages/toolkit/src/adapters/support/supported-hosts.ts'
+import { oldestHosts } from '../packages/oldest-hosts.ts'
 
 const root = join(import.meta.dirname, '../..')
 const toolkit = join(root, 'packages/toolkit')
-const hosts = Object.entries(supportedHosts).filter(([name]) => name !== 'next')
+const hosts = Object.entries(oldestHosts).filter(([name]) => name !== 'next')
 /** What the oldest hosts run in. */
 const frameworks = { express: '4', fastify: '4', graphql: '16', 'socket.io': '4.8.0' }
 const NEWEST_ONLY = [
@@ -20,24 +20,14 @@ const NEWEST_ONLY = [
   'a value that never expires',
 ]
 
-checkNewestAreInstalled()
 test(toolkit, 'differential', 'channel', 'handover', 'last-release')
 test(copyWithOldestHosts(), '--testNamePattern', `^(?!.*(${NEWEST_ONLY.join('|')}))`)
-
-function checkNewestAreInstalled(): void {
-  for (const [name, [, newest]] of hosts) {
-    const text = readFileSync(join(root, 'node_modules', name, 'package.json'), 'utf8')
-    const { version } = JSON.parse(text) as { readonly version: string }
-    if (version.startsWith(`${newest}.`)) continue
-    throw new Error(`${name} ${newest} is supported, but the tests run with ${version}.`)
-  }
-}
 
 /** The copy finds the oldest hosts beside it, and all other packages in the repository above it. */
 function copyWithOldestHosts(): string {
   const folder = join(root, '.cache/oldest-hosts')
   mkdirSync(folder, { recursive: true })
-  const oldest = Object.fromEntries(hosts.map(([name, [version]]) => [name, version]))
+  const oldest = Object.fromEntries(hosts)
   const manifest = { private: true, type: 'module', dependencies: { ...frameworks, ...oldest } }
   writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
   const flags = ['--no-audit', '--no-fund', '--no-package-lock', '--loglevel=error']

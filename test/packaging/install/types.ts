@@ -6,8 +6,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import ts from 'typescript'
-import { supportedHosts } from '../../../packages/toolkit/src/adapters/support/supported-hosts.ts'
 import { libraries, manifest } from '../../../scripts/javascript.mjs'
+import { oldestHosts } from '../../../scripts/packages/oldest-hosts.ts'
 import { emptyProject, npmInstall } from '../../../scripts/packages/project.mjs'
 import { pack } from '../../../scripts/packages/tarballs.mjs'
 
@@ -20,7 +20,7 @@ const others = ['@types/node', '@types/pg', 'socket.io', '@nestjs/websockets', .
 
 function oldest(name: string): string {
   if (name === '@types/node') return '26.0.0'
-  return supportedHosts[name.startsWith('@nestjs/') ? '@nestjs/core' : name]?.[0] ?? 'latest'
+  return oldestHosts[name.startsWith('@nestjs/') ? '@nestjs/core' : name] ?? 'latest'
 }
 
 /** Applications wrap the handler, and give their wrapper the type that Next.js 16 declares. */

@@ -1,6 +1,7 @@
 import type { Cacheable } from 'cacheable'
 import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
+import { attach, checkMethods } from './cacheable/attach.ts'
 import { CacheSync } from './cacheable/sync.ts'
 import { reportAllChanges } from './cacheable/unreported.ts'
 import { checkHost } from './support/check-host.ts'
@@ -25,8 +26,9 @@ export function inStep<Cache extends { readonly sync: unknown }>(
     throw new HearsayError('ERR_CONFIG', 'inStep needs a cache: `inStep(new Cacheable())`.')
   }
   const host = cache as unknown as Cacheable
+  checkMethods(host)
   const sync = new CacheSync(host, options ?? {})
-  Object.assign(cache, { sync })
+  attach(host, sync)
   reportAllChanges(host, sync)
   return cache
 }

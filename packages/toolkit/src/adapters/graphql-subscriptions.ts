@@ -1,9 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { PubSub } from 'graphql-subscriptions'
 import { Relay } from './channel/relay.ts'
-import { checkHost } from './support/check-host.ts'
-
-checkHost('graphql-subscriptions')
 
 interface Envelope {
   /** The id of the sending instance, which has already notified its own subscribers. */

@@ -3,10 +3,7 @@ import { HearsayError } from '../common/errors.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Relay } from './channel/relay.ts'
 import { BrokerClients, Brokers } from './mqemitter/clients.ts'
-import { checkHost } from './support/check-host.ts'
 import { internalsOf } from './support/internals.ts'
-
-checkHost('mqemitter')
 
 type Message = mqemitter.Message
 

@@ -3,9 +3,6 @@ import { RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flex
 import StoreAbstract from 'rate-limiter-flexible/lib/RateLimiterStoreAbstract.js'
 import type { Counted, Operation } from '../limiter/counts.ts'
 import { count, type RateLimitOptions } from './rate-limit/count.ts'
-import { checkHost } from './support/check-host.ts'
-
-checkHost('rate-limiter-flexible')
 
 type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], 'storeClient'> &
   RateLimitOptions

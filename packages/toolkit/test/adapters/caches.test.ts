@@ -125,6 +125,50 @@ describe('cacheable', () => {
     expect(() => inStep({ namespace: 'shop' })).toThrow('inStep needs a cache')
   })
 
+  it('inStep names a method that the release of cacheable lacks', () => {
+    const cache = new Cacheable()
+    cache.tags.removeKey = undefined
+    expect(() => inStep(cache)).toThrow('inStep needs cache.tags.removeKey, which this release')
+    expect(() => inStep({ sync: undefined })).toThrow('inStep needs cache.tags.getTags')
+  })
+
+  it('keeps a subclass in sync without calling its constructor again', async () => {
+    const created = []
+    class Prices extends Cacheable {
+      constructor(name) {
+        super({ namespace: 'shop' })
+        created.push(name)
+      }
+    }
+    const [one, other] = ['one', 'other'].map((name) => inStep(new Prices(name)))
+    await one.set('price', 1)
+    await expect.poll(() => values(other)).toEqual([1])
+    expect(created).toEqual(['one', 'other'])
+  })
+
+  it.each([false, true])(
+    'shares tagged values with a secondary store that is added later (nonBlocking: %s)',
+    async (nonBlocking) => {
+      const secondary = new Keyv()
+      const errors = []
+      const [one, other] = [0, 1].map(() => inStep(new Cacheable({ nonBlocking })))
+      for (const cache of [one, other]) {
+        cache.on('error', (error) => errors.push(error))
+        cache.secondary = secondary
+        cache.tags.enabled = true
+      }
+      for (const value of [1, 2]) {
+        await one.set('price', value, { tags: ['prices'] })
+        await expect.poll(() => other.primary.get('price')).toBe(value)
+        await expect.poll(() => other.tags.getTags('price')).toEqual(['prices'])
+        expect(await values(other)).toEqual([value])
+        await one.tags.invalidateTag('prices')
+        expect(await values(other, one)).toEqual([undefined, undefined])
+      }
+      expect(errors).toEqual([])
+    },
+  )
+
   it("gives a value that never expires no expiry elsewhere, despite the store's default", async () => {
     const [one, other] = [1, 2].map(() =>
       inStep(new Cacheable({ namespace: 'shop', primary: new Keyv({ ttl: 60_000 }) })),
@@ -199,6 +243,19 @@ describe('cacheable', () => {
     await other.primary.set('price', 1)
     expect(await one[method](keys)).toBe(false)
     await expect.poll(() => values(other)).toEqual([undefined])
+  })
+
+  it('sends one message for each deleted key, whether or not it has the key', async () => {
+    const cache = inStep(new Cacheable({ primary: new Keyv() }))
+    const sent = []
+    const topic = internalsOf(cluster).topic('cacheable')
+    topic.subscribe(({ key }) => sent.push(key))
+    await cache.primary.set('found', 1)
+    await cache.delete('found')
+    await cache.delete('missing')
+    await cache.deleteMany(['one', 'two'])
+    await cache.set('last', 1)
+    await expect.poll(() => sent).toEqual(['found', 'missing', 'one', 'two', 'last'])
   })
 
   it('deletes the old value in other processes when the new one is too large to send', async () => {

@@ -1,9 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { fromNext } from '../../src/adapters/next/from-next.ts'
+import { firstWorking, type Host } from '../../src/adapters/support/broken-hosts.ts'
 import { checkHost } from '../../src/adapters/support/check-host.ts'
-import type { Host } from '../../src/adapters/support/supported-hosts.ts'
 
 /** Returns a source file of a project that has this release of the host. */
 function project(host: Host, version: string): string {
@@ -16,14 +17,20 @@ function project(host: Host, version: string): string {
 }
 
 it.each([
-  ['@fastify/rate-limit', '8.1.1', '9 to 11.x'],
-  ['@fastify/rate-limit', '12.0.0-rc.1', '9 to 11.x'],
-  ['cacheable', '1.10.4', '2.5 to 3.x'],
-  ['crossws', '0.4.2', '0.4.17 to 0.4.x'],
-] as const)('checkHost refuses %s %s, and names the supported versions', (host, version, range) => {
-  expect(() => checkHost(host, [project(host, version)])).toThrow(
-    `hearsay supports ${host} ${range}, but ${version} is installed.`,
-  )
+  ['@nestjs/throttler', '5.2.0', '6'],
+  ['cacheable', '1.10.4', '2.5'],
+  ['crossws', '0.4.6', '0.4.7'],
+] as const)(
+  'checkHost refuses %s %s, and names the first working version',
+  (host, version, first) => {
+    expect(() => checkHost(host, [project(host, version)])).toThrow(
+      `hearsay needs ${host} ${first} or later, but ${version} is installed.`,
+    )
+  },
+)
+
+it.each(Object.keys(firstWorking))('checkHost accepts a future release of %s', (host) => {
+  expect(() => checkHost(host, [project(host, '99.0.0-rc.1')])).not.toThrow()
 })
 
 it.each([[['2.5.0']], [['2.10.1']], [['1.0.0', '2.6.0']], [[]]])(
@@ -33,3 +40,23 @@ it.each([[['2.5.0']], [['2.10.1']], [['1.0.0', '2.6.0']], [[]]])(
     expect(() => checkHost('cacheable', importers)).not.toThrow()
   },
 )
+
+describe('fromNext', () => {
+  function install(version) {
+    vi.stubGlobal('require', () => ({ version }))
+    onTestFinished(() => void vi.unstubAllGlobals())
+  }
+
+  it('accepts a future release of Next.js that has the part', () => {
+    install('99.0.0')
+    expect(fromNext(() => 'part')).toBe('part')
+  })
+
+  it.each([
+    ['99.0.0', undefined, 'upgrade hearsay'],
+    ['14.0.4', 'part', 'use 14.1 or later'],
+  ])('refuses Next.js %s, whose part is %s', (version, part, advice) => {
+    install(version)
+    expect(() => fromNext(() => part)).toThrow(`does not work with Next.js ${version}: ${advice},`)
+  })
+})

@@ -26,22 +26,13 @@ const isValid = fields<{ stamp: number; tags?: string[] | undefined }>({
   tags: optional(list(text)),
 })
 
-/**
- * The object that a `Cacheable` expects as its `sync`. It does not extend `CacheableSync`, because
- * an application may load that class twice: with `import` and with `require`.
- */
+/** Sends the changes of one cache to the other processes, and applies their changes to it. */
 export class CacheSync {
-  /** The cache calls `qified.disconnect()` when it disconnects. */
-  readonly qified = {
-    disconnect: (): void => {
-      this.relay.close()
-    },
-  }
   /**
-   * Part of the interface that `Cacheable` expects. We never read it: messages carry the storage's
-   * namespace instead.
+   * The keys of the running deletions that the cache has not reported yet. Before version 4,
+   * cacheable reports a deletion only if it has found the key.
    */
-  namespace: unknown
+  readonly unreported = new Set<string>()
   private readonly cache: Cacheable
   private readonly relay: Relay<SyncMessage>
   /** Invalidates tags in this cache alone. */
@@ -81,6 +72,7 @@ export class CacheSync {
   }
 
   async publish(event: string, item: CacheableSyncItem): Promise<void> {
+    if (event === DELETE) this.unreported.delete(item.key)
     const tags = event === SET && this.hasOwnTags && (await this.cache.tags.getTags(item.key))
     await this.relay.publish({ ...item, ...(tags && { tags }), event, namespace: this.scope })
     await this.writing.get(item.key)
@@ -98,8 +90,8 @@ export class CacheSync {
     })
   }
 
-  subscribe(): void {
-    // The constructor has subscribed already, and the cache's storage is read for each message.
+  close(): void {
+    this.relay.close()
   }
 
   /** Runs work once the changes that have arrived so far are in the storage. */

@@ -12,13 +12,18 @@ export function reportAllChanges(cache: Cacheable, sync: CacheSync): void {
   const deleteMany = cache.deleteMany.bind(cache)
   const invalidateTags = tags.invalidateTags.bind(tags)
   const setKeyTags = tags.setKeyTags.bind(tags)
-  const reportMissing = async (keys: string[], wereFound: boolean): Promise<boolean> => {
+  const reportDeletion = async (keys: string[], work: () => Promise<boolean>): Promise<boolean> => {
     const { cacheId } = cache
-    if (!wereFound) await Promise.all(keys.map((key) => sync.publish(DELETE, { cacheId, key })))
-    return wereFound
+    for (const key of keys) sync.unreported.add(key)
+    try {
+      return await work()
+    } finally {
+      const left = keys.filter((key) => sync.unreported.has(key))
+      await Promise.all(left.map((key) => sync.publish(DELETE, { cacheId, key })))
+    }
   }
-  cache.delete = async (key) => await reportMissing([key], await deleteOne(key))
-  cache.deleteMany = async (keys) => await reportMissing(keys, await deleteMany(keys))
+  cache.delete = async (key) => await reportDeletion([key], () => deleteOne(key))
+  cache.deleteMany = async (keys) => await reportDeletion(keys, () => deleteMany(keys))
   cache.clear = async () => {
     await sync.afterWrites(clear)
     await sync.publishSweep(CLEAR)
@@ -30,6 +35,6 @@ export function reportAllChanges(cache: Cacheable, sync: CacheSync): void {
     return invalidated
   }
   // `publish` reads a key's tags back, so they have to be stored before the cache calls it.
-  tags.setKeyTags = (key, given, options) =>
-    setKeyTags(key, given, sync.hasOwnTags ? { ...options, nonBlocking: false } : options)
+  tags.setKeyTags = (key, given, options, ...rest) =>
+    setKeyTags(key, given, sync.hasOwnTags ? { ...options, nonBlocking: false } : options, ...rest)
 }

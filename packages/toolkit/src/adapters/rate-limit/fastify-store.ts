@@ -1,6 +1,5 @@
 import { isError } from '@hearsay/memberlist/internal'
 import { calls } from '../../common/calls.generated.ts'
-import { checkHost } from '../support/check-host.ts'
 import { count, type RateLimitOptions } from './count.ts'
 import { Serving } from './serving.ts'
 
@@ -65,7 +64,6 @@ export class FastifyStore {
 
   /** Returns a store class with these options, since the plugin calls the constructor itself. */
   static with(options: FastifyStoreOptions): new (settings?: object) => FastifyStore {
-    checkHost('@fastify/rate-limit')
     calls.check('FastifyStore.with', arguments)
     const { name, cluster, exact } = options
     const chosen = {
@@ -81,7 +79,6 @@ export class FastifyStore {
   }
 
   constructor(settings: object = {}, options?: FastifyStoreOptions) {
-    if (options === undefined) checkHost('@fastify/rate-limit')
     this.settings = settings
     this.serving = (options && servingByOptions.get(options)) ?? new Serving()
     this.cluster = options?.cluster

@@ -3,21 +3,21 @@ import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
 import { HearsayError } from '../../common/errors.ts'
 import { attempt } from './attempt.ts'
-import { describeSupport, type Host, isSupported } from './supported-hosts.ts'
+import { firstWorking, type Host, isBroken } from './broken-hosts.ts'
 
 /**
- * Throws if the installed version of a host, the library that an adapter plugs into, is not
- * supported. A monorepo can have several copies, and we cannot tell which one the application
- * imports, so one supported copy is enough. A bundled application has no copy to check.
+ * Throws if the installed version of a host, the library that an adapter plugs into, is known to be
+ * broken. A monorepo can have several copies, and we cannot tell which one the application imports,
+ * so one working copy is enough. A bundled application has no copy to check.
  * @param importers the files from which the host may have been imported
  * @throws HearsayError ERR_CONFIG
  */
 export function checkHost(host: Host, importers: readonly string[] = likelyImporters()): void {
   const versions = importers.flatMap((importer) => installedVersion(host, importer) ?? [])
-  if (versions.length === 0 || versions.some((version) => isSupported(host, version))) return
+  if (versions.length === 0 || versions.some((version) => !isBroken(host, version))) return
   throw new HearsayError(
     'ERR_CONFIG',
-    `hearsay supports ${host} ${describeSupport(host)}, but ${versions[0]} is installed.`,
+    `hearsay needs ${host} ${firstWorking[host]} or later, but ${versions[0]} is installed.`,
   )
 }
 
