@@ -21,10 +21,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
@@ -47,22 +47,22 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.minutes }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The rolling deploy builds earlier releases from the history.
           fetch-depth: 0
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: '1.27'
           cache: false
       # Databases and kube-apiserver come from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
       # The checks run as root, whose home the caches of the actions above do not cover.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: ${{ runner.temp }}/downloads
           key: downloads-${{ matrix.group }}-${{ hashFiles('package-lock.json', '**/go.sum') }}
@@ -82,7 +82,7 @@ jobs:
             .ci/run ${{ inputs.flags }} debian build ${{ matrix.group }}
           sudo chown -R "$USER" "$downloads"
       - if: ${{ !success() }}
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.group }}
           include-hidden-files: true
