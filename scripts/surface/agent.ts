@@ -68,7 +68,7 @@ function routesOf(api: OpenApi): string[] {
   )
 }
 
-/** The metrics of Node and of the process are prom-client's, and differ between systems. */
+/** The Prometheus client supplies the metrics of Node and of the process, which differ between systems. */
 function metricsOf(text: string): string[] {
   const types = text.matchAll(/^# TYPE (?!nodejs_|process_)(\S+)/gm)
   return Array.from(types, ([, name]) => `metric ${name}`)

@@ -1,5 +1,5 @@
 import hooks from 'node:perf_hooks'
-import { collectDefaultMetrics, Registry } from 'prom-client'
+import { collectDefaultMetrics, Registry } from '@prometheus-io/client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { addProcessMetrics } from '../../src/daemon/metrics/process-metrics.ts'
 
@@ -7,6 +7,7 @@ let histogram: hooks.RecordableHistogram
 let registry: Registry
 
 beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'hrtime'] })
   histogram = Object.assign(hooks.createHistogram(), { enable: () => true })
   vi.spyOn(hooks, 'monitorEventLoopDelay').mockReturnValue(histogram)
   registry = new Registry()
@@ -15,6 +16,7 @@ beforeEach(() => {
 
 afterEach(() => {
   vi.restoreAllMocks()
+  vi.useRealTimers()
 })
 
 async function lagsMs() {
@@ -34,7 +36,12 @@ it('The process metrics report zero lag if no sample was taken since the last sc
   expect(await lagsMs()).toMatchObject({ min: 0, p50: 0, mean: 0, p90: 0, p99: 0, max: 0 })
 })
 
-it('The process metrics include all default metrics of prom-client', () => {
+it("The process metrics sample the event loop's utilization once a second", async () => {
+  vi.advanceTimersByTime(3_000)
+  expect(await registry.metrics()).toContain('nodejs_eventloop_utilization_histogram_count 3\n')
+})
+
+it('The process metrics include all default metrics of the Prometheus client', () => {
   const usual = new Registry()
   collectDefaultMetrics({ register: usual })
   const described = (of) => of.getMetricsAsArray().map(({ name, type }) => `${name} ${type}`)

@@ -1,6 +1,6 @@
 import type { KeyValueStore, KvStats } from '@hearsay/kv'
 import { memberlistMetrics } from '@hearsay/memberlist'
-import { Counter, Gauge, Registry } from 'prom-client'
+import { Counter, Gauge, Registry } from '@prometheus-io/client'
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { printable } from '../../output/printable.ts'
 import { version } from '../../version.ts'
@@ -188,7 +188,7 @@ export class Metrics {
         const exposed = `${name.replaceAll('.', '_')}${suffix}`
         this.add(exposed, help, Object.keys(labels), samples, kind !== 'gauge')
       }
-      // A summary is exported as two counters, because prom-client's `Summary` needs every
+      // A summary is exported as two counters, because the client's `Summary` needs every
       // observation, and we have only the sum and the count.
       add(kind === 'summary' ? '_sum' : '', 'value')
       if (kind === 'summary') add('_count', 'count')

@@ -1,19 +1,29 @@
-import { collectDefaultMetrics, Gauge, type Metric, type Registry } from 'prom-client'
+import { collectDefaultMetrics, Gauge, type Metric, type Registry } from '@prometheus-io/client'
 
 /**
- * The interval for sampling event loop lag. With prom-client's default of 10 ms, sampling would
- * cause most of an idle agent's wake-ups.
+ * The interval for sampling event loop lag. With the Prometheus client's default of 10 ms, sampling
+ * would cause most of an idle agent's wake-ups.
  */
 const samplingMs = 200
+
+/**
+ * The interval for sampling event loop utilization. With the client's default of 100 ms, an idle
+ * agent would wake up ten more times a second.
+ */
+const utilizationSamplingMs = 1_000
 
 const lagName = (statistic: string): string => `nodejs_eventloop_lag_${statistic}_seconds`
 
 /**
- * Adds prom-client's default metrics. prom-client reports the whole time between two event loop
- * samples as lag, so its lag gauges are replaced by gauges that subtract the sampling interval.
+ * Adds the Prometheus client's default metrics. The client reports the whole time between two event
+ * loop samples as lag, so its lag gauges are replaced by gauges that subtract the sampling interval.
  */
 export function addProcessMetrics(registry: Registry): void {
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: samplingMs })
+  collectDefaultMetrics({
+    register: registry,
+    eventLoopMonitoringPrecision: samplingMs,
+    eventLoopUtilizationTimeout: utilizationSamplingMs,
+  })
   const longest = registry.getSingleMetric(lagName('max'))
   const names = ['min', 'max', 'mean', 'p50', 'p90', 'p99'].map(lagName)
   for (const { name, help } of registry.getMetricsAsArray()) {
