@@ -1,8 +1,13 @@
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2'
+import {
+  connect as connectHttp2,
+  createServer as createHttp2Server,
+  performServerHandshake,
+} from 'node:http2'
 import { connect } from 'node:net'
+import { duplexPair } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import Fastify from 'fastify'
@@ -112,7 +117,8 @@ describe('With an HTTP/2 server', () => {
 
 // Only Linux has a second IPv4 loopback address by default.
 describe.runIf(process.platform === 'linux')('Beside Fastify on two addresses of localhost', () => {
-  async function watchedApplication(options = {}) {
+  /** The shutdown learns of the application `when` it listens. With 'later', the test adds it. */
+  async function watchedApplication(options = {}, when = 'before') {
     const { lookup } = dns
     const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }))
     const spy = vi
@@ -123,13 +129,14 @@ describe.runIf(process.platform === 'linux')('Beside Fastify on two addresses of
     const app = Fastify({ forceCloseConnections: true, ...options })
     const arrived = new Promise((resolve) => app.get('/', () => void resolve()))
     const servers = new Servers()
-    servers.addApplication(app)
+    if (when === 'before') servers.addApplication(app)
     onTestFinished(async () => {
       spy.mockRestore()
       servers.stopWatching()
       await app.close()
     })
     await app.listen()
+    if (when === 'after') servers.addApplication(app)
     return { app, servers, arrived, port: app.server.address().port }
   }
   const request = (port, host) => connect(port, host).write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
@@ -153,39 +160,66 @@ describe.runIf(process.platform === 'linux')('Beside Fastify on two addresses of
     })
   const plain = (port) => connect(port, '127.0.0.2')
 
-  it.each([
-    ['HTTPS', { https }, secure, 'http/1.1'],
-    ['plain HTTP/2', { http2: true }, plain, 'h2'],
-    ['secure HTTP/2', { http2: true, https }, secure, 'h2'],
-    [
-      'HTTP/1 beside HTTP/2',
-      { http2: true, https: { ...https, allowHTTP1: true } },
-      secure,
-      'http/1.1',
-    ],
-  ])(
-    'the shutdown waits for a request over %s to the second address',
-    async (_, options, open, protocol) => {
-      const { servers, arrived, port } = await watchedApplication(options)
-      const socket = open(port, protocol)
-      const session =
-        protocol === 'h2' && connectHttp2('http://a', { createConnection: () => socket })
-      onTestFinished(() => void (session || socket).destroy())
-      if (session) session.request({ ':path': '/' })
-      else socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
-      await arrived
-      expect(servers.connections.running).toEqual(['"GET /"'])
-    },
-  )
+  describe.each(['before', 'after'])('if shutDownOnSignal is called %s listen', (when) => {
+    it.each([
+      ['HTTPS', { https }, secure, 'http/1.1'],
+      ['plain HTTP/2', { http2: true }, plain, 'h2'],
+      ['secure HTTP/2', { http2: true, https }, secure, 'h2'],
+      [
+        'HTTP/1 beside HTTP/2',
+        { http2: true, https: { ...https, allowHTTP1: true } },
+        secure,
+        'http/1.1',
+      ],
+    ])(
+      'the shutdown waits for a request over %s to the second address',
+      async (_, options, open, protocol) => {
+        const { servers, arrived, port } = await watchedApplication(options, when)
+        const socket = open(port, protocol)
+        const session =
+          protocol === 'h2' && connectHttp2('http://a', { createConnection: () => socket })
+        onTestFinished(() => void (session || socket).destroy())
+        if (session) session.request({ ':path': '/' })
+        else socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
+        await arrived
+        expect(servers.connections.running).toEqual(['"GET /"'])
+      },
+    )
 
-  it('the shutdown disconnects a WebSocket of the second address', async () => {
-    const { app, servers, port } = await watchedApplication()
-    const client = plain(port).resume()
-    client.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n')
-    const [, socket] = await once(app.server, 'upgrade')
-    onTestFinished(() => void socket.destroy())
-    servers.endConnections()
-    expect(socket.writableEnded).toBe(true)
+    it('the shutdown disconnects a WebSocket of the second address', async () => {
+      const { app, servers, port } = await watchedApplication({}, when)
+      const upgraded = once(app.server, 'upgrade')
+      const client = plain(port).resume()
+      client.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n')
+      const [, socket] = await upgraded
+      onTestFinished(() => void socket.destroy())
+      servers.endConnections()
+      expect(socket.writableEnded).toBe(true)
+    })
+  })
+
+  it('the shutdown waits for a request on an earlier HTTP/2 session to the second address', async () => {
+    const { app, servers, arrived, port } = await watchedApplication({ http2: true }, 'later')
+    const session = connectHttp2(`http://127.0.0.2:${port}`)
+    onTestFinished(() => session.destroy())
+    await once(session, 'remoteSettings')
+    servers.addApplication(app)
+    session.request({ ':path': '/' })
+    await arrived
+    expect(servers.connections.running).toEqual(['"GET /"'])
+    servers.stopListening()
+    await once(session, 'goaway')
+  })
+
+  it('the shutdown ignores an HTTP/2 session that has no server', async () => {
+    const { servers } = await watchedApplication()
+    const [near, far] = duplexPair()
+    const accepted = performServerHandshake(far)
+    const session = connectHttp2('http://a', { createConnection: () => near })
+    onTestFinished(() => [session, accepted].forEach((each) => void each.destroy()))
+    session.request({ ':path': '/' })
+    await once(accepted, 'stream')
+    expect([servers.size, servers.connections.isBusy]).toEqual([1, false])
   })
 
   it('the second address stops listening if its first client comes during the shutdown', async () => {
@@ -207,6 +241,6 @@ describe.runIf(process.platform === 'linux')('Beside Fastify on two addresses of
     await once(other, 'listening')
     request(other.address().port, '127.0.0.1')
     await once(other, 'request')
-    expect([servers.size, servers.connections.isBusy]).toEqual([1, false])
+    expect([servers.size, servers.connections.size]).toEqual([1, 0])
   })
 })

@@ -9,6 +9,7 @@ import type {
   Http2ServerRequest,
   Http2ServerResponse,
   Http2Session,
+  ServerHttp2Session,
   ServerHttp2Stream,
 } from 'node:http2'
 import { Server, type Socket } from 'node:net'
@@ -24,7 +25,8 @@ const isNodejs = !(isBun || 'deno' in process.versions)
 
 const SENDING_POLL_MS = 10
 const REQUESTS = 'http.server.request.start'
-const LISTENING = 'tracing:net.server.listen:asyncEnd'
+const SOCKETS = 'net.server.socket'
+const STREAMS = 'http2.server.stream.created'
 
 /**
  * Reports the HTTP/1 requests of servers, including requests for which a server emits no `request`
@@ -112,14 +114,18 @@ export class Servers {
   }
 
   addApplication(application: Application): void {
-    if (this.applications.size === 0) subscribe(LISTENING, this.findServer)
+    if (this.applications.size === 0) {
+      subscribe(SOCKETS, this.findBySocket)
+      subscribe(STREAMS, this.findByStream)
+    }
     this.applications.add(application)
     this.add(application.server)
   }
 
   stopWatching(): void {
     this.stopRequests?.()
-    unsubscribe(LISTENING, this.findServer)
+    unsubscribe(SOCKETS, this.findBySocket)
+    unsubscribe(STREAMS, this.findByStream)
   }
 
   /** Stops accepting connections. Open connections keep working. */
@@ -166,15 +172,22 @@ export class Servers {
     return true
   }
 
+  /** Finds a server by a new connection, since `REQUESTS` reports neither HTTP/2 nor upgrades. */
+  private readonly findBySocket = (message: unknown): void => {
+    const { socket } = message as { socket: Socket }
+    const { server } = socket
+    if (server && this.isWatched(server)) this.addConnection(server, socket)
+  }
+
   /**
-   * Finds a server by its connections, since `REQUESTS` reports neither HTTP/2 nor upgrades. When a
-   * server begins to listen, its application does not list its address yet.
+   * Finds a server by a request on an HTTP/2 session that was opened earlier. The server emits
+   * `stream` only after this call, so our listener still gets that request.
    */
-  private readonly findServer = (message: unknown): void => {
-    const { server } = message as { server: Server }
-    server.prependListener('connection', (socket: Socket) => {
-      if (this.isWatched(server)) this.addConnection(server, socket)
-    })
+  private readonly findByStream = (message: unknown): void => {
+    const { stream } = message as { stream: ServerHttp2Stream }
+    // A session from `performServerHandshake` has no server.
+    const server = (stream.session as ServerHttp2Session | undefined)?.server
+    if (server !== undefined) this.isWatched(server)
   }
 
   private addConnection(server: Server, socket: Socket): void {
