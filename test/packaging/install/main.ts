@@ -92,34 +92,43 @@ await test('hearsay installs beside old versions of libraries whose adapters are
   }
 })
 
-// npm installs and builds the whole checkout for it. root-manifest.test.ts is the quick check.
-await test('a git URL gives the toolkit, its subpaths and types, and the command', {
-  skip: isShort,
-}, async (context) => {
-  const project = newProject()
-  // npm 12 is the first that refuses git by default.
-  npmInstall(tools, ['npm@12'])
-  const npm = [
-    'env',
-    `PATH=${join(tools, 'node_modules/.bin')}:${process.env.PATH}`,
-    ...installers.npm,
-  ]
-  await run(project, [
-    ...npm,
-    flagInReadme('allow-git'),
-    `git+${pathToFileURL(root).href}`,
-    '@types/node@26',
-  ])
-  const { resolve } = createRequire(join(project, 'package.json'))
-  for (const subpath of Object.keys(manifest('toolkit').exports)) {
-    assert.ok(existsSync(resolve(`hearsay${subpath.slice(1)}`).replace(/cjs$/, 'd.cts')), subpath)
-  }
-  const program =
-    "export { joinCluster } from 'hearsay'\nexport { ExpressStore } from 'hearsay/rate-limit'"
-  writeFileSync(join(project, 'typed.mts'), program)
-  const compiler = join(root, 'node_modules/@typescript/native/bin/tsc')
-  await run(project, [node, compiler, '--strict', '--module', 'nodenext', 'typed.mts'])
-  await run(project, [node, 'typed.mjs'])
-  await readmeProgramWorks(context, project, [node])
-  await agentKeepsKeys(context, project, ['node_modules/.bin/hearsay'])
-})
+const gitUrl = `git+${pathToFileURL(root).href}`
+
+/** Each prepares a project for an install from a git URL, as the README says, and returns the command. */
+const gitInstallers = {
+  npm() {
+    // npm 12 is the first that refuses git by default.
+    npmInstall(tools, ['npm@12'])
+    const path = `PATH=${join(tools, 'node_modules/.bin')}:${process.env.PATH}`
+    return ['env', path, ...installers.npm, flagInReadme('allow-git')]
+  },
+  pnpm(project: string) {
+    const readme = readFileSync(join(root, 'packages/agent/README.md'), 'utf8')
+    const settings = /^allowBuilds:[^`]+/m.exec(readme)[0].replace(/git\+\S+(?=:)/, gitUrl)
+    writeFileSync(join(project, 'pnpm-workspace.yaml'), settings)
+    return installers.pnpm
+  },
+}
+
+// The installer builds the whole checkout. root-manifest.test.ts and lifecycle-scripts.test.ts are
+// the quick checks.
+for (const [installer, prepare] of Object.entries(gitInstallers)) {
+  await test(`a git URL gives ${installer} the toolkit, its subpaths and types, and the command`, {
+    skip: isShort,
+  }, async (context) => {
+    const project = newProject()
+    await run(project, [...prepare(project), gitUrl, '@types/node@26'])
+    const { resolve } = createRequire(join(project, 'package.json'))
+    for (const subpath of Object.keys(manifest('toolkit').exports)) {
+      assert.ok(existsSync(resolve(`hearsay${subpath.slice(1)}`).replace(/cjs$/, 'd.cts')), subpath)
+    }
+    const program =
+      "export { joinCluster } from 'hearsay'\nexport { ExpressStore } from 'hearsay/rate-limit'"
+    writeFileSync(join(project, 'typed.mts'), program)
+    const compiler = join(root, 'node_modules/@typescript/native/bin/tsc')
+    await run(project, [node, compiler, '--strict', '--module', 'nodenext', 'typed.mts'])
+    await run(project, [node, 'typed.mjs'])
+    await readmeProgramWorks(context, project, [node])
+    await agentKeepsKeys(context, project, ['node_modules/.bin/hearsay'])
+  })
+}
