@@ -2,7 +2,7 @@
 // with their dependencies, so that somebody else's release cannot fail an unrelated change.
 
 /** Move it forward when a nightly run, which takes the newest versions, has passed. */
-const PUBLISHED_BEFORE = '2027-01-08T09:00:00Z'
+const PUBLISHED_BEFORE = '2027-01-09T19:00:00Z'
 
 /** Makes every npm that this process starts ignore later versions, except under `--nightly`. */
 export function lockVersions(): void {

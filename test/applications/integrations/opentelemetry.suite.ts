@@ -12,9 +12,10 @@ let mail: Program
 const spans = () => [web, stock, mail].flatMap(({ events }) => events)
 
 beforeAll(async () => {
-  const sdk = ['api@1.9', 'sdk-trace-node@2', 'sdk-metrics@2', 'instrumentation-http@0.223']
+  const sdk = ['api@1', 'core@3', 'context-async-hooks@3', 'sdk-trace@3', 'sdk-metrics@3']
   const installed = await installNpm(
     'opentelemetry',
+    '@opentelemetry/instrumentation-http@0.303',
     ...sdk.map((each) => `@opentelemetry/${each}`),
   )
   const project = await createProject(installed, ['@opentelemetry'])
@@ -112,7 +113,7 @@ it("the OpenTelemetry instrumentation continues a request's trace in the produce
 })
 
 it('a trace continues in another process when Sentry is the OpenTelemetry SDK', async () => {
-  const installed = await installNpm('sentry', '@sentry/node@11', '@opentelemetry/api@1.9')
+  const installed = await installNpm('sentry', '@sentry/node@11', '@opentelemetry/api@1')
   const project = await createProject(installed, ['@sentry', '@opentelemetry'])
   const start = (name) => startProgram(join(project, 'sentry.mjs'), { cwd: project, args: [name] })
   const [callee, caller] = [await start('stock'), await start('web')]

@@ -15,14 +15,15 @@ import {
 import { variants } from '../../support/variants.ts'
 
 const originals = [
-  '@graphql-yoga/redis-event-target@3',
+  '@graphql-yoga/redis-event-target@4',
   '@qified/redis@0.13',
   '@socket.io/redis-adapter@8',
   'bentocache@1',
-  'graphql@16',
+  'graphql@17',
   'graphql-redis-subscriptions@2',
+  // bentocache and Yoga's event target do not accept ioredis 6.
   'ioredis@5',
-  'mqemitter-redis@7',
+  'mqemitter-redis@8',
 ]
 
 /**

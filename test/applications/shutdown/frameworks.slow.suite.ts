@@ -184,7 +184,7 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
 it('graphql-ws and graphql-sse subscriptions continue on the other server after a deploy', async () => {
   const installed = await installNpm(
     'shutdown-graphql',
-    ...['graphql@16', 'graphql-yoga@5', 'graphql-ws@6', 'graphql-sse@2', 'ws@8'],
+    ...['graphql@17', 'graphql-yoga@6', 'graphql-ws@6', 'graphql-sse@2', 'ws@8'],
   )
   const program = `${blockOf('adapters/graphql.md', 'createSchema')}
     const { useServer } = await import('graphql-ws/use/ws')

@@ -15,7 +15,7 @@ beforeAll(async () => {
   const packages = [
     '@opentelemetry/sdk-node',
     '@opentelemetry/api@1',
-    'graphile-worker@0.17',
+    'graphile-worker@0.18',
     'tsx@4',
   ]
   installed = await installNpm('shutdown-libraries', ...packages)

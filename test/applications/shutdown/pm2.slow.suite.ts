@@ -8,7 +8,7 @@ it.each([
   ['is skipped with the default kill timeout', [], true],
   ['applies with a longer kill timeout', ['--kill-timeout', '40000'], false],
 ])('under PM2 the shutdown hooks run, and delayMs %s', async (_, flags, isSkipped) => {
-  const pm2 = join(await installNpm('pm2', 'pm2@7.0.4'), 'node_modules/pm2/bin/pm2')
+  const pm2 = join(await installNpm('pm2', 'pm2@7'), 'node_modules/pm2/bin/pm2')
   const home = temporaryFolder()
   // Without this file, PM2 checks for updates at its first start.
   writeFileSync(join(home, 'touch'), '0')

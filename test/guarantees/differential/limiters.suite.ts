@@ -27,7 +27,7 @@ async function start() {
       'redis-limiters',
       '--legacy-peer-deps',
       'ioredis@6.2.0',
-      'rate-limit-redis@6.0.1',
+      'rate-limit-redis@6.0.2',
       '@nest-lab/throttler-storage-redis@1.2.0',
     ),
   ])
