@@ -11,7 +11,7 @@ const tools = [
   'esbuild@0.28',
   'jest@30',
   'vite@8',
-  ...(IS_ALL ? ['nitropack@2', 'webpack@5'] : []),
+  ...(IS_ALL ? ['nitro@3', 'nitropack@2', 'webpack@5'] : []),
 ]
 const folders = ['toolkit', 'memberlist', 'kv', 'serf']
 

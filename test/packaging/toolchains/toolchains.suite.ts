@@ -46,13 +46,15 @@ describe('every entry point works', () => {
     expect(copies).toBeLessThanOrEqual(bundler.includes('production') ? 2 : 1)
   })
 
-  slowIt("in Nitro's default build, which Nuxt uses", async () => {
-    await inProject(tool('nitropack/dist/cli/index.mjs'), 'build')
-    const env = { HOST: '127.0.0.1', PORT: '3000' }
-    const cwd = deploy(join(project, '.output'))
-    await new Process([node, 'server/index.mjs'], { cwd, env }).printed('Listening')
-    expect(await (await fetch('http://127.0.0.1:3000')).text()).toBe(works)
-  })
+  for (const [major, name] of Object.entries({ 2: 'nitropack', 3: 'nitro' })) {
+    slowIt(`in the default build of Nitro ${major}, which builds Nuxt`, async () => {
+      await inProject(tool(`${name}/dist/cli/index.mjs`), 'build')
+      const env = { HOST: '127.0.0.1', PORT: `300${major}` }
+      const cwd = deploy(join(project, '.output'))
+      await new Process([node, 'server/index.mjs'], { cwd, env }).printed('Listening')
+      expect(await (await fetch(`http://127.0.0.1:${env.PORT}`)).text()).toBe(works)
+    })
+  }
 
   it('in Jest', async () => {
     // Jest cannot require a package that has only ES modules, such as Nest 12.
