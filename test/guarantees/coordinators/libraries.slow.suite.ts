@@ -6,7 +6,7 @@ import { fence, postgres } from 'hearsay/postgres'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { defer, installNpm, root, run, startPostgres } from '../../support/index.ts'
 import { testFrozenHolders } from './frozen-holders.ts'
-import { generatePrisma, holdingWith, testLibraries } from './libraries.ts'
+import { holdingWith, installWithPrisma, testLibraries } from './libraries.ts'
 import { type Library, libraries, prismaWithOwnTransactions } from './library-clients.ts'
 import { LocalMysql } from './local-mysql.ts'
 import { PASSWORD, startPgbouncer, urlAt } from './pgbouncer.ts'
@@ -27,18 +27,22 @@ const ON_POSTGRES_JS: Library[] = [
 ]
 
 let folder: string
+let prisma6: string
 
 beforeAll(async () => {
-  folder = await installNpm(
-    'database-libraries',
-    // Prisma's scripts would download its native engines.
-    '--ignore-scripts',
-    ...['prisma@6', '@prisma/client@6', '@prisma/adapter-pg@6', '@prisma/adapter-mariadb@6'],
+  folder = await installWithPrisma(
+    7,
     ...['drizzle-orm@0.45', 'kysely@0.29', 'knex@3', 'typeorm@1', 'sequelize@6', 'postgres@4'],
     ...['pg@8', 'mysql2@3', '@types/pg@8', 'postgres3@npm:postgres@3'],
   )
-  await generatePrisma(folder)
+  prisma6 = await installWithPrisma(6)
 })
+
+function testPrisma6(newDatabase: () => Promise<string>) {
+  describe('with Prisma 6', () => {
+    testLibraries(['Prisma', 'Prisma with an extension'], () => prisma6, newDatabase)
+  })
+}
 
 function testOwnTransactions(newDatabase: () => Promise<string>) {
   it('fence() rejects Prisma with an extension that runs each call in its own transaction', async () => {
@@ -66,6 +70,7 @@ describe('fence() on PostgreSQL', () => {
     () => folder,
     newDatabase,
   )
+  testPrisma6(newDatabase)
   testOwnTransactions(newDatabase)
   testFrozenHolders([...WITH_HOOKS, ...ON_POSTGRES_JS], setting)
 
@@ -121,6 +126,7 @@ describe.each(['MySQL', 'MariaDB'] as const)('on %s', (flavour) => {
   })
   const newDatabase = () => server.newDatabase()
   testLibraries([...EVERYWHERE, ...WITH_HOOKS], () => folder, newDatabase)
+  testPrisma6(newDatabase)
   testOwnTransactions(newDatabase)
   testFrozenHolders(WITH_HOOKS, async () => {
     return { folder, url: await newDatabase(), sql: (url, text) => server.sql(text, url) }

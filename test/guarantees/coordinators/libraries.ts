@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fence as fenceMysql } from 'hearsay/mysql'
 import { fence as fencePostgres } from 'hearsay/postgres'
 import { describe, expect, it, vi } from 'vitest'
-import { defer, run } from '../../support/index.ts'
+import { defer, installNpm, run } from '../../support/index.ts'
 import { coordinatorAt } from './clients.ts'
 import { isPostgres, type Library, libraries } from './library-clients.ts'
 import { connect, never } from './support.ts'
@@ -13,8 +13,15 @@ import { connect, never } from './support.ts'
 /** Each library reads a part of this as a parameter, and PostgreSQL a part as the end of a text. */
 const NAME = "it's ? $1 $$ :name \\ é"
 
-/** Generates clients for Prisma's WebAssembly engine. The variables keep it from downloading others. */
-export async function generatePrisma(cwd: string) {
+/**
+ * Installs Prisma and other packages, and generates clients for Prisma's WebAssembly engine. The
+ * variables and `--ignore-scripts` keep Prisma from downloading its native engines.
+ * @returns the folder of the packages
+ */
+export async function installWithPrisma(major: 6 | 7, ...others: string[]) {
+  const prisma = ['prisma', '@prisma/client', '@prisma/adapter-pg', '@prisma/adapter-mariadb']
+  const packages = [...prisma.map((name) => `${name}@${major}`), ...others]
+  const cwd = await installNpm(`prisma-${major}`, '--ignore-scripts', ...packages)
   const env = {
     PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false',
     PRISMA_QUERY_ENGINE_LIBRARY: '/bin/false',
@@ -24,11 +31,13 @@ export async function generatePrisma(cwd: string) {
     const schema = [
       ...['generator client {', 'provider = "prisma-client-js"', 'engineType = "client"'],
       ...[`output = "prisma-${provider}"`, '}', 'datasource db {', `provider = "${provider}"`],
-      ...['url = env("DATABASE_URL")', '}', 'model Invoice {', 'id Int @id', '}'],
+      ...(major === 6 ? ['url = env("DATABASE_URL")'] : []),
+      ...['}', 'model Invoice {', 'id Int @id', '}'],
     ]
     writeFileSync(join(cwd, 'schema.prisma'), schema.join('\n'))
     await run([process.execPath, 'node_modules/prisma/build/index.js', 'generate'], { cwd, env })
   }
+  return cwd
 }
 
 /** @param open sets up a library that is installed in `folder` */
