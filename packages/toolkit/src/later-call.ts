@@ -3,13 +3,9 @@ import { calls } from './common/calls.generated.ts'
 import { HearsayError } from './common/errors.ts'
 import { checkOptions } from './config/options.ts'
 import type { Environment } from './config/readers.ts'
-import {
-  clusterSettings,
-  defaultTimeouts,
-  type JoinClusterOptions,
-  loggerOf,
-} from './config/settings.ts'
+import { clusterSettings, type JoinClusterOptions, loggerOf } from './config/settings.ts'
 import { coordinatorFrom } from './coordinators/from-environment.ts'
+import { DEFAULT_LEASE_MS } from './leases/store/lease-store.ts'
 
 /** The call of `joinCluster` that created a cluster. */
 export interface FirstCall {
@@ -68,7 +64,7 @@ async function effectOf(
 ): Promise<Record<'vital' | 'others', object>> {
   const { app, keys, discovery, coordinator, minimum, hosts, port, settings, leaseMs, ...rest } =
     clusterSettings({ ...options, logger: false }, variables, folder)
-  const { neighbours: _, ...others } = rest
+  const { neighbours: _, defaultStore, ...others } = rest
   const chosen = Object.entries(settings).filter(([, value]) => value !== undefined)
   const gossip = { ...lan(), ...Object.fromEntries(chosen) }
   const host = hosts[0] === '::' ? '0.0.0.0' : hosts[0]
@@ -78,7 +74,7 @@ async function effectOf(
       app,
       key: keys,
       join: discovery.by === 'addresses' ? [...new Set(discovery.addresses)].sort() : discovery.by,
-      coordinator: [store?.name, store?.storeAddress],
+      coordinator: [store?.name, store?.storeAddress, defaultStore === undefined],
       minimum,
       // Without a key, only the address decides who can reach this process.
       bind: keys.length === 0 && host,
@@ -92,7 +88,7 @@ async function effectOf(
       ...others,
       bind: [host, port],
       settings: gossip,
-      leaseMs: store?.ownLeaseMs ?? leaseMs ?? (store === undefined && defaultTimeouts.leaseMs),
+      leaseMs: store?.ownLeaseMs ?? leaseMs ?? (store === undefined && DEFAULT_LEASE_MS),
       logger: options.logger && true,
     },
   }

@@ -38,7 +38,7 @@ export const agentFlags = {
   ),
   coordinator: single(
     'URL',
-    'the coordinator of your application: postgres://…, mysql://…, mongodb://… or kubernetes[:SERVICE]. The agent joins the processes that the coordinator lists under the name in --label. Prefer HEARSAY_COORDINATOR, because `ps` shows flags',
+    'the coordinator of your application: postgres://…, mysql://…, mongodb://…, sqlite:PATH or kubernetes[:SERVICE]. The agent joins the processes that the coordinator lists under the name in --label. Prefer HEARSAY_COORDINATOR, because `ps` shows flags',
     (text) => text,
     { secret: true },
   ),

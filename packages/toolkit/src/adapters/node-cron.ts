@@ -2,6 +2,7 @@ import { systemClock } from '@hearsay/memberlist/internal'
 import { linkLimits } from '@hearsay/memberlist/links'
 import type { Cluster } from '../cluster.ts'
 import { calls } from '../common/calls.generated.ts'
+import { messageOf } from '../common/errors.ts'
 import type { EndRun } from '../diagnostics/job-runs.ts'
 import { RunWatch } from './node-cron/run-watch.ts'
 import { tasksNamed } from './node-cron/tasks.ts'
@@ -77,6 +78,7 @@ export function createCoordinator(options: CronOptions = {}): RunCoordinator {
     try {
       const cluster = await clusterOf(options)
       if (watch.isOver) return skip(cluster, job)
+      requireStore(cluster, job)
       const { jobs, node } = internalsOf(cluster)
       const running = node.use(RunningJobs)
       tracked = running.track(job)
@@ -121,6 +123,17 @@ export function createCoordinator(options: CronOptions = {}): RunCoordinator {
  * ```
  */
 export const coordinator: RunCoordinator = createCoordinator()
+
+/** Logs the refusal too, because node-cron does not log it for a background task. */
+function requireStore(cluster: Cluster, job: string): void {
+  const internals = internalsOf(cluster)
+  try {
+    internals.requireStore()
+  } catch (error) {
+    internals.warn(`The job ${JSON.stringify(job)} cannot run. ${messageOf(error)}`)
+    throw error
+  }
+}
 
 function skip(cluster: Cluster, job: string): false {
   internalsOf(cluster).warn(

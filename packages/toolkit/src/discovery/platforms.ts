@@ -93,6 +93,8 @@ const ALONE = 'HEARSAY_JOIN=127.0.0.1'
 const NEEDS_KEY = 'lists the other replicas, but this process may not join them without a key.'
 const SET_COORDINATOR =
   "Set HEARSAY_COORDINATOR to a database's URL, so that claims, singletons and locks span all replicas."
+const OR_COORDINATOR =
+  'For claims, singletons and locks, set HEARSAY_COORDINATOR instead of HEARSAY_JOIN.'
 const MAY_BE_APART =
   "If they cannot reach each other, as Render's background workers and free services cannot, set HEARSAY_COORDINATOR to a database's URL instead."
 const UNLISTED =
@@ -127,19 +129,19 @@ const platforms: readonly Platform[] = [
     marker: 'KUBERNETES_SERVICE_HOST',
     advice:
       'does not tell a pod where the others are. Make a headless Service for them with ' +
-      `\`publishNotReadyAddresses: true\`, and set HEARSAY_JOIN to its name. ${SET_KEY}.`,
+      `\`publishNotReadyAddresses: true\`, and set HEARSAY_JOIN to its name. ${SET_KEY}. ${OR_COORDINATOR}`,
   },
   {
     name: 'ECS',
     marker: 'ECS_CONTAINER_METADATA_URI_V4',
     advice:
       'does not tell a task where the others are. Turn on service discovery, and set HEARSAY_JOIN ' +
-      `to the name that it gives them. ${SET_KEY}.`,
+      `to the name that it gives them. ${SET_KEY}. ${OR_COORDINATOR}`,
   },
   {
     name: 'Heroku',
     marker: 'DYNO',
-    advice: `runs dynos that ${APART} In a Private Space, you can instead set HEARSAY_KEY, and HEARSAY_JOIN to their DNS name.`,
+    advice: `runs dynos that ${APART} In a Private Space, they can meet, so set HEARSAY_KEY there.`,
   },
   { name: 'AWS Lambda', marker: 'AWS_LAMBDA_FUNCTION_NAME', advice: SERVERLESS },
   { name: 'Azure Functions', marker: 'FUNCTIONS_WORKER_RUNTIME', advice: SERVERLESS },
@@ -155,7 +157,7 @@ const platforms: readonly Platform[] = [
 ]
 
 /** Detects a test runner or a build, whose processes should not join those of other runs. */
-function testRunner(environment: Environment): string | undefined {
+export function testRunner(environment: Environment): string | undefined {
   if (environment['VITEST'] !== undefined) return 'Vitest'
   if (environment['JEST_WORKER_ID'] !== undefined) return 'Jest'
   // With `--test-isolation=none`, Node sets only the second variable.

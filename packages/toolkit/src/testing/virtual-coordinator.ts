@@ -5,16 +5,16 @@ import type {
   CoordinatorContext,
   StoreRecord,
 } from '../leases/store/coordinator.ts'
+import { DEFAULT_LEASE_MS } from '../leases/store/lease-store.ts'
 import type { VirtualRuntime } from '../runtime/virtual/runtime.ts'
 import type { VirtualWorld } from '../runtime/virtual/world.ts'
 import { MemoryStore } from './memory-store.ts'
 import { VirtualPool } from './virtual-pool.ts'
 
 const NAME = 'the test coordinator'
-/** The default lease duration, which is the same as in `hearsay/postgres`. */
-const LEASE_MS = 8_000
 
 let recordCount = 0
+let placeCount = 0
 
 /**
  * Describes one call to the coordinator. A `Disturbance` receives this description once the call
@@ -44,6 +44,8 @@ export type Disturbance = (statement: Statement) => StatementFault | undefined
 /** An in-memory coordinator, which each process reaches over one hop of the virtual network. */
 export class VirtualCoordinator implements Coordinator {
   readonly name = NAME
+  /** Tells this coordinator from others when it serves as the default store. */
+  readonly place = `test-${++placeCount}`
   /** The number of calls that have reached the coordinator. */
   queries = 0
   /** The record that identifies the lease store of each application, by `app`. */
@@ -99,7 +101,7 @@ export class VirtualCoordinator implements Coordinator {
   connect(context: CoordinatorContext, runtime?: VirtualRuntime): Promise<CoordinatorConnection> {
     const { world } = this
     const { app } = context
-    const leaseMs = this.leaseMs ?? context.leaseMs ?? LEASE_MS
+    const leaseMs = this.leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS
     const store = this.stores.getOrInsertComputed(app, () => new MemoryStore(world))
     const pool = new VirtualPool(runtime?.clock ?? world)
     const query = <Result>(

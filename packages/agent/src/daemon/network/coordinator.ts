@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Memberlist } from '@hearsay/memberlist'
 import type { Coordinator, CoordinatorConnection } from 'hearsay'
-import { coordinatorFrom } from 'hearsay/internal'
+import { coordinatorFrom, namesDefaultFile } from 'hearsay/internal'
 import { addressText } from '../../configuration/address.ts'
 import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
 import { reasonOf, usageFailure } from '../../failure.ts'
@@ -14,7 +14,8 @@ export async function coordinatorOf({
   coordinator,
   label,
 }: AgentConfiguration): Promise<Coordinator | undefined> {
-  if (coordinator === undefined) return undefined
+  // The default file lists no processes, but the agent may share the application's environment.
+  if (coordinator === undefined || namesDefaultFile(coordinator)) return undefined
   if (label !== undefined) return coordinatorFrom(coordinator).catch(refuse)
   throw usageFailure('--coordinator needs --label, with the name of the application to find.')
 }

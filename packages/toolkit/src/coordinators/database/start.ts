@@ -1,14 +1,16 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
-import type { LeaseRequest, LeaseStore } from '../../leases/store/lease-store.ts'
+import {
+  DEFAULT_LEASE_MS,
+  type LeaseRequest,
+  type LeaseStore,
+} from '../../leases/store/lease-store.ts'
 import { type Engine, startEngine } from '../engine.ts'
 import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
 import type { CurrentServer } from './current-server.ts'
 import { DatabaseDiscovery, type MemberTable } from './discovery.ts'
 import { type RecordTable, registryOf } from './registry.ts'
 import { SlowRenewals } from './slow-renewals.ts'
-
-const DEFAULT_LEASE_MS = 8_000
 
 type BatchingStore = LeaseStore & { releaseAll: NonNullable<LeaseStore['releaseAll']> }
 

@@ -43,6 +43,8 @@ export class Grants {
     const doubtful = this.unansweredOf(names)
     const taken = doubtful.length > 0 ? await this.withdraw(doubtful) : undefined
     const wanted = names.filter((name) => taken?.has(name) !== true)
+    // The first check of the store can take seconds, which must not count against the new lease.
+    if (!this.backend.isVerified) await this.backend.decide((store) => store.verify())
     const sentAt = this.clock.now()
     const leases = await this.send(
       wanted.map((name) => ({ name, holder: this.backend.newHolder() })),

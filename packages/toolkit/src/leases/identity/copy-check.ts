@@ -90,6 +90,10 @@ export class CopyCheck {
     this.hasAsked = false
   }
 
+  get isSettled(): boolean {
+    return this.hasAsked || this.parts.references().length === 0
+  }
+
   /**
    * Holds back this process's first claims and leases until its store has been compared with that
    * of another process. Waits at most `TIMEOUT_MS` for that process to answer.
@@ -97,7 +101,7 @@ export class CopyCheck {
    * Rejects if the store fails. The caller should then retry later.
    */
   async settled(): Promise<void> {
-    if (this.hasAsked || this.parts.references().length === 0) return
+    if (this.isSettled) return
     if (this.running === undefined) this.start()
     await this.awaited
   }

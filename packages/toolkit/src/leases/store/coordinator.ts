@@ -57,9 +57,8 @@ export interface StoreRecord {
    */
   readonly location: string
   /**
-   * True once every process uses the coordinator, so that the peers no longer vote on claims and
-   * leases. False in a new record, and cleared again when a process without the coordinator
-   * appears.
+   * True once a process that has joined the cluster has found no other store in use. Later
+   * processes can then win claims and leases before they have joined. False in a new record.
    */
   readonly isEstablished: boolean
 }

@@ -22,6 +22,8 @@ export interface ClaimRequest extends LeaseRequest {
   readonly ageMs: number
 }
 
+export const DEFAULT_LEASE_MS = 8_000
+
 /** How long a store remembers an expired claim. No request has a greater `ageMs`. */
 export const CLAIM_RETENTION_MS = 100_000
 
@@ -43,7 +45,7 @@ export const SAFE_SHARE = 0.9
 export interface Grant {
   /**
    * The fencing token. A database must make it larger than that of every earlier holder of the name
-   * in that database. Without a coordinator, that order is not guaranteed.
+   * in that database.
    */
   readonly token: bigint
   /**
@@ -107,10 +109,8 @@ export interface Lease extends Grant {
    *
    * The signal normally aborts before another process can get the lease, but that is not
    * guaranteed. A process that is paused, or whose event loop is blocked, learns of the loss only
-   * when it resumes. With `minimum: 1` and no coordinator, each side of a network split of 5 s
-   * or more can have its own holder. And a coordinator that loses writes, or whose clock jumps
-   * forward, can grant the lease again early. Use `fence` or `token` to refuse the writes of a
-   * former holder.
+   * when it resumes. And a coordinator that loses writes, or whose clock jumps forward, can grant
+   * the lease again early. Use `fence` or `token` to refuse the writes of a former holder.
    */
   readonly signal: AbortSignal
 }
