@@ -1,4 +1,4 @@
-// Locks on the peers and on each database beside redis-semaphore: a busy one, and a free one.
+// Locks on the default file and on each database beside redis-semaphore: a busy one, and a free one.
 //   npm run bench -- locks
 //   npm run bench -- locks --work 1 --turns 10
 import { LocalPostgres } from '../scripts/testing/local-postgres.ts'
@@ -95,7 +95,7 @@ await withCleanup(async () => {
   const polling = RETRIES_MS.map((retryMs) => {
     return { name: `${name}, polling every ${retryMs} ms`, children, retryMs }
   })
-  await compareBoth([await start('hearsay on the peers', 'hearsay'), ...polling])
+  await compareBoth([await start('hearsay on one host', 'hearsay'), ...polling])
 })
 const [, ...onRedis] = busy
 await withCleanup(async () => {
