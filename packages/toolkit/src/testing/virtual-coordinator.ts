@@ -110,6 +110,7 @@ export class VirtualCoordinator implements Coordinator {
       run: () => Result,
     ): Promise<Result> =>
       pool.run(() => this.send({ kind, runtime }, run), signal, kind === 'renew')
+    let isListed = false
     const connection: CoordinatorConnection = {
       leases: {
         leaseMs,
@@ -126,9 +127,14 @@ export class VirtualCoordinator implements Coordinator {
       },
       discovery: {
         description: NAME,
-        lookup: ({ host, port }) =>
-          query('discovery', undefined, () => store.register(connection, endpointText(host, port))),
-        withdraw: () => query('discovery', undefined, () => store.withdraw(connection)),
+        lookup: ({ host, port }) => {
+          isListed = true
+          const address = endpointText(host, port)
+          return query('discovery', undefined, () => store.register(connection, address))
+        },
+        withdraw: async () => {
+          if (isListed) await query('discovery', undefined, () => store.withdraw(connection))
+        },
       },
       registry: {
         read: (signal) => query('registry', signal, () => this.recordOf(app)),
