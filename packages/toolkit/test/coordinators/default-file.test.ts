@@ -104,6 +104,7 @@ describe.runIf(isPosix)(
       'cannot be created': (home) => writeFileSync(home, ''),
       'is a symbolic link': (home) => symlinkSync(join(newHome(), '..'), home),
       'can be written by others': (home) => chmodSync(mkdirSync(home, { recursive: true }), 0o770),
+      ...(process.getuid?.() !== 0 && { 'is read-only': (home) => mkdirSync(home, 0o500) }),
       ...(process.getuid?.() === 0 && {
         'belongs to another user': (home) => chownSync(mkdirSync(home, { recursive: true }), 1, 1),
       }),
