@@ -4,7 +4,6 @@ import { defaultKvSettings, kvLimits } from '@hearsay/kv'
 import { lan, limits } from '@hearsay/memberlist'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { httpLimits } from '../../packages/agent/src/contract/limits.ts'
-import { MAX_CLAIMS } from '../../packages/toolkit/src/leases/peers/driver.ts'
 import { MAX_KEYS } from '../../packages/toolkit/src/limiter/counts.ts'
 import { objectLimits } from '../../packages/toolkit/src/objects/protocol.ts'
 import { streamLimits } from '../../packages/toolkit/src/streams/protocol.ts'
@@ -22,7 +21,7 @@ const sources: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   links: linkLimits,
   objects: objectLimits,
   streams: streamLimits,
-  toolkit: { claims: MAX_CLAIMS, limiterKeys: MAX_KEYS },
+  toolkit: { limiterKeys: MAX_KEYS },
 }
 
 const units: Readonly<Record<string, number>> = {

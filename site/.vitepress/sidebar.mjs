@@ -127,7 +127,6 @@ const menu = [
       ['docs/contents.md', 'All pages', '全部页面'],
       ['docs/reference/glossary.md', 'Glossary', '术语表'],
       ['docs/reference/guarantees.md', 'Guarantees', '保证'],
-      ['docs/reference/vote.md', 'The vote among the peers', '进程间投票'],
       ['docs/reference/options.md', 'Options and variables', '选项和环境变量'],
       ['docs/reference/agent.md', 'Agent flags', 'Agent 参数'],
       ['docs/reference/events.md', 'Events', '事件'],
