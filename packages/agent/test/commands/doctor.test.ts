@@ -1,5 +1,4 @@
 import { execFileSync } from 'node:child_process'
-import { createServer } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
@@ -16,17 +15,11 @@ import { run } from './run.ts'
 
 ignoreStalls()
 
-/** Nothing listens there any more. */
-async function closedPort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const address = server.address()
-  await new Promise((resolve) => server.close(resolve))
-  return typeof address === 'object' && address !== null ? address.port : 0
-}
+/** Nothing listens there. A port that was only just freed could be given to another socket. */
+const CLOSED_PORT = 1
 
 async function withCrashed(name = 'bob') {
-  const bob = memberOf(name, { state: 'failed', port: await closedPort() })
+  const bob = memberOf(name, { state: 'failed', port: CLOSED_PORT })
   return await listening({ list: new FakeMemberlist([bob, memberOf('amy')]) })
 }
 
@@ -66,8 +59,8 @@ describe('hearsay doctor', () => {
   })
 
   test('ignores temporary agents that other CLI commands have started', async () => {
-    const killed = memberOf('visitor-0badcafe', { state: 'failed', port: await closedPort() })
-    const stopped = memberOf('visitor-00c0ffee', { state: 'suspect', port: await closedPort() })
+    const killed = memberOf('visitor-0badcafe', { state: 'failed', port: CLOSED_PORT })
+    const stopped = memberOf('visitor-00c0ffee', { state: 'suspect', port: CLOSED_PORT })
     const list = new FakeMemberlist([killed, stopped, memberOf('amy')])
     const { ask, askOnTerminal, stderr } = await listening({ list })
     list.tell({ type: 'fail', member: killed, from: 'amy' })
@@ -126,7 +119,7 @@ describe('hearsay doctor', () => {
   })
 
   test('exits with 3 if no agent answers', async () => {
-    const environment = { HEARSAY_HTTP: `127.0.0.1:${await closedPort()}` }
+    const environment = { HEARSAY_HTTP: `127.0.0.1:${CLOSED_PORT}` }
     expect(await run(['doctor'], fakeProcessIo({ environment }))).toMatchObject({ exitCode: 3 })
   })
 })
@@ -160,7 +153,7 @@ describe('hearsay forget', () => {
   )
 
   async function withTwoCrashed() {
-    const port = await closedPort()
+    const port = CLOSED_PORT
     const failed = ['bob', 'cat'].map((name) => memberOf(name, { state: 'failed', port }))
     return await listening({ list: new FakeMemberlist([...failed, memberOf('amy')]) })
   }
