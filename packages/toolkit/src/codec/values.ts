@@ -73,6 +73,17 @@ export function encodePiece(value: unknown, anyNumber = false): Piece {
   return { form: count === 0 ? JSON_VALUES : MARKED_VALUES, text }
 }
 
+/**
+ * Whether the value needs no marks. A `URL` or a Temporal value then has its text in the JSON.
+ * @throws HearsayError ERR_DATA
+ */
+export function fitsJson(value: unknown): boolean {
+  if (isPlain(value, false)) return true
+  const marks: Marks = { attached: [], notes: [], path: [], count: 0, anyNumber: false }
+  textOf(value, marks)
+  return marks.count === 0
+}
+
 function withAttachments(
   text: string,
   attached: readonly Uint8Array[],

@@ -1,4 +1,4 @@
-import { encodeValue, JSON_VALUES } from '../codec/values.ts'
+import { fitsJson } from '../codec/values.ts'
 import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
 import { isAddressList } from '../discovery/custom.ts'
@@ -60,7 +60,7 @@ function isJoin(given: unknown): boolean {
 
 /** @throws HearsayError ERR_DATA, which names the field that cannot be encoded */
 function isJson(given: unknown): boolean {
-  return isObject(given) && encodeValue(given).form === JSON_VALUES
+  return isObject(given) && fitsJson(given)
 }
 
 function isLogger(given: unknown): boolean {
