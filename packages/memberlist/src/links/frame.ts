@@ -72,8 +72,6 @@ interface Bodies {
   requests: { requests: readonly Request[] }
   responses: { responses: readonly ReceivedResponse[] }
   cancel: { id: number }
-  /** A one-way message in the application's own encoding. */
-  direct: { data: Uint8Array }
   /** A piece of a large frame. */
   part: {
     /**
@@ -128,6 +126,8 @@ export type OutgoingFrame = FrameOf<Exclude<keyof Bodies, 'runs' | 'requests' | 
  * link.
  */
 export const FIRST_OPTIONAL_TYPE = 128
+/** Release 0.16 sends requests for locks in frames of this type. We skip them. */
+const RETIRED_TYPE = 19
 
 const writer = new ByteWriter(8_192)
 
@@ -144,7 +144,7 @@ export function decodeFrame(bytes: Uint8Array): Frame | 'unknown' | undefined {
   const type = bytes[0]
   if (type >= RUNS_TYPE && type <= RESPONSES_TYPE) return decodeBatch(type, bytes)
   const reader = new ByteReader(bytes, 1)
-  if (type >= FIRST_OPTIONAL_TYPE) return 'unknown'
+  if (type >= FIRST_OPTIONAL_TYPE || type === RETIRED_TYPE) return 'unknown'
   const frame = readBody(reader, type)
   return reader.failed ? undefined : frame
 }
@@ -196,8 +196,6 @@ function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
       return out.byte(13)
     case 'backlog':
       return out.byte(15).byte(Number(frame.hasBacklog))
-    case 'direct':
-      return out.byte(19).raw(frame.data)
     case 'checkpoint':
       return out.byte(20).byte(Number(frame.isSlow))
     case 'reached':
@@ -254,8 +252,6 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       }
     case 15:
       return { type: 'backlog', hasBacklog: from.byte() === 1 }
-    case 19:
-      return { type: 'direct', data: from.rest() }
     case 20:
       return { type: 'checkpoint', isSlow: from.byte() === 1 }
     case 21:

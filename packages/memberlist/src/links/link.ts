@@ -240,17 +240,11 @@ export class Link {
   }
 
   /** Sends a small encoded frame as its `Priority` demands, unless the peer has stopped reading. */
-  sendOutOfTurn(
-    now: number,
-    frame: Uint8Array,
-    priority: 'urgent' | 'unordered' | 'trailing',
-  ): void {
+  sendOutOfTurn(now: number, frame: Uint8Array, priority: 'unordered' | 'trailing'): void {
     this.lastSentAt = now
     this.lastUsedAt = now
-    const { pipe } = this.connection
-    if (pipe.waitingBytes > this.limits.inFlightBytes) return
-    if (priority === 'urgent') pipe.write(frame)
-    else this.lanes.writeOutOfTurn(now, frame, priority)
+    if (this.connection.pipe.waitingBytes > this.limits.inFlightBytes) return
+    this.lanes.writeOutOfTurn(now, frame, priority)
   }
 
   /** Sends a batch of requests or responses. Returns its progress if it is sent in parts. */

@@ -298,7 +298,6 @@ export class Links {
       case 'requests':
       case 'responses':
       case 'cancel':
-      case 'direct':
         this.requests.received(now, link, frame)
         return true
       case 'part':

@@ -104,11 +104,6 @@ export interface MemberlistInternals {
   /** Whether a member answers a ping over TCP, even if it has left. Never rejects. */
   answersByStream(name: string, timeoutMs: number): Promise<boolean>
   /**
-   * Sets the listener for members whose end we have seen: the idle connection through which we
-   * watched the member has closed, its port refuses connections, and it answers no ping.
-   */
-  onCrash(listener: (name: string) => void): void
-  /**
    * Pings an endpoint, and calls `answered` if any member there replies. The callback must not call
    * methods of this member.
    */
@@ -185,9 +180,6 @@ export function createInternals(
       const record = engine.member(bytesFromText(name))?.record
       if (isClosed || record === undefined) return false
       return await exchanges.ping(record, engine.streamPingFor(record), timeoutMs)
-    },
-    onCrash(listener) {
-      node.crashed = listener
     },
     echo(to, answered) {
       const { engine, clock, isClosed } = node

@@ -30,7 +30,6 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
     hasMore: fc.boolean(),
   }),
   fc.record({ type: fc.constant('backlog' as const), hasBacklog: fc.boolean() }),
-  fc.record({ type: fc.constant('direct' as const), data }),
   fc.record({ type: fc.constant('subscribe' as const), announcement }),
   fc.record({ type: fc.constant('unsubscribe' as const), subscriptionId: uint }),
   fc.record({
@@ -91,6 +90,7 @@ describe('a link frame', () => {
       },
     ],
     ['an unknown optional type', '80ffff', 'unknown'],
+    ['a request for a lock from 0.16', '13010203', 'unknown'],
     ['an unknown mandatory type', '7f', undefined],
     ['empty', '', undefined],
     ['a number in a longer form than it needs', '058000', undefined],

@@ -174,7 +174,6 @@ export class Process implements Host {
   /** What others asked here; all but "keep waiting" is answered at once. */
   readonly requests: IncomingRequest[] = []
   readonly cancelled: string[] = []
-  readonly direct: object[] = []
   readonly answers: string[] = []
   /** Of each publication of ours: when its publisher was told, and how many listen. */
   readonly settled: { readonly afterMs: number; readonly receivers: number }[] = []
@@ -245,10 +244,6 @@ export class Process implements Host {
         },
         flushSoon: () => {
           network.time.after(0, () => this.act((now) => this.links.requests.flush(now)))
-        },
-        direct: (from, instanceId, data) => {
-          const text = new TextDecoder().decode(data)
-          this.direct.push({ from, instanceId, text, afterRequests: this.requests.length })
         },
         requested: (request) => {
           this.requests.push(request)

@@ -2,7 +2,7 @@ import type { Alarm } from '../alarm.ts'
 import { checkRequest } from '../checks.ts'
 import type { Connector } from '../connector.ts'
 import type { OutgoingContent } from '../content.ts'
-import { encodeFrame, type FrameOf } from '../frame.ts'
+import type { FrameOf } from '../frame.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Link, Peer } from '../link.ts'
 import { PendingBatches } from './batch.ts'
@@ -26,7 +26,7 @@ export interface RequestEffects extends ResponderEffects {
 /** Cancels a request. Returns true if it was never sent, so that it cannot have run. */
 export type CancelRequest = (now: number) => boolean
 
-type RequestFrame = FrameOf<'requests' | 'responses' | 'cancel' | 'direct'>
+type RequestFrame = FrameOf<'requests' | 'responses' | 'cancel'>
 
 /**
  * Routes outgoing and incoming requests over a member's links, with one `Requester` per peer and
@@ -106,23 +106,6 @@ export class LinkRequests {
     this.connector.dialIfNeeded(now, peer)
   }
 
-  /**
-   * Writes a one-way message straight to the link, with the priority `unordered`.
-   *
-   * Returns false, and sends nothing, unless a link is open to that instance of the member and
-   * has room for the message.
-   */
-  sendDirect(now: number, name: string, instanceId: string, data: Uint8Array): boolean {
-    const { limits } = this
-    const link = this.connector.peers.get(name)?.link
-    if (link?.instanceId !== instanceId) return false
-    if (data.length > limits.requestBytes || link.lanes.unsentBytes > limits.inFlightBytes)
-      return false
-    this.flush(now)
-    link.sendOutOfTurn(now, encodeFrame({ type: 'direct', data }), 'unordered')
-    return true
-  }
-
   respond(now: number, request: IncomingRequest, response: OutgoingResponse): void {
     const { responder } = request as LinkedRequest
     responder.respond(now, request, response)
@@ -149,9 +132,6 @@ export class LinkRequests {
         for (const response of frame.responses) requester?.received(response)
         return
       }
-      case 'direct':
-        this.effects.direct?.(link.peer.name, link.instanceId, frame.data)
-        return
       case 'cancel':
         this.responders.get(link)?.cancel(frame.id)
     }

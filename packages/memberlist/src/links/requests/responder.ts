@@ -15,8 +15,6 @@ import {
 export interface ResponderEffects {
   /** Delivers a peer's request. The application answers it with `LinkRequests.respond`. */
   requested(request: IncomingRequest): void
-  /** Delivers a message that a peer's process has sent with `sendDirect`. */
-  direct?(from: string, instanceId: string, data: Uint8Array): void
 }
 
 /** An incoming request, with an internal reference to the responder that must answer it. */

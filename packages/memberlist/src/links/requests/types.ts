@@ -81,6 +81,5 @@ export type RequestResult =
  * - `trailing`: it stays behind earlier requests of any size, and holds up no later one.
  * - `ordered`: it stays behind earlier small requests.
  * - `unordered`: it takes turns with that data.
- * - `urgent`: it ignores the window, so such messages must be few.
  */
-export type Priority = 'trailing' | 'ordered' | 'unordered' | 'urgent'
+export type Priority = 'trailing' | 'ordered' | 'unordered'

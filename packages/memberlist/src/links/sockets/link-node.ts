@@ -22,8 +22,8 @@ import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
 
 /**
- * The options of a `LinkNode`. The callbacks `deliver`, `requested` and `direct` receive views of
- * the socket's buffer, and must copy any bytes that they keep.
+ * The options of a `LinkNode`. The callbacks `deliver` and `requested` receive views of the
+ * socket's buffer, and must copy any bytes that they keep.
  */
 export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   /** The member's name in the cluster. */
@@ -303,22 +303,6 @@ export class LinkNode {
   /** Sends a one-way message. @throws MemberlistError ERR_TOO_LARGE */
   send(name: string, handler: string, content: OutgoingContent, priority?: Priority): void {
     this.links.requests.send(this.clock.now(), name, handler, content, priority)
-  }
-
-  /** A cheaper form of `send` for bytes. Returns false if the caller has to use `send` instead. */
-  sendDirect(name: string, instanceId: string, data: Uint8Array): boolean {
-    return this.links.requests.sendDirect(this.clock.now(), name, instanceId, data)
-  }
-
-  /**
-   * Immediately writes the frames queued for these members. After our thread was blocked, that
-   * would otherwise take a few turns of the event loop.
-   */
-  writeNow(names: readonly string[]): void {
-    this.flush()
-    for (const [pipe, { peer }] of this.pipes) {
-      if (peer !== undefined && names.includes(peer.name)) pipe.writeNow?.()
-    }
   }
 
   respond(request: IncomingRequest, response: OutgoingResponse): void {
