@@ -76,6 +76,7 @@ tests:
       - { series: 'hearsay_verdict{job="hearsay", instance="b", code="store", member="c"}', values: "_x18 1x11" }
       - { series: 'hearsay_verdict{job="hearsay", instance="a", code="data-gone", member="c"}', values: "_x18 1x11" }
       - { series: 'hearsay_verdict{job="hearsay", instance="a", code="overloaded", member="c"}', values: "_x18 1x11" }
+      - { series: 'hearsay_verdict{job="hearsay", instance="a", code="coordinator-missing", member="d"}', values: "_x18 1x11" }
       - { series: 'hearsay_verdict{job="hearsay", instance="a", code="degraded", member="c", subject="unencrypted"}', values: "_x18 1x11" }
       - { series: 'hearsay_verdict{job="hearsay", instance="b", code="degraded", member="c", subject="unencrypted"}', values: "_x18 1x11" }
       - { series: 'hearsay_verdict{job="hearsay", instance="a", code="degraded", member="c", subject="data-copy"}', values: "_x18 1x11" }
@@ -114,7 +115,7 @@ tests:
           - { labels: '{alertname="HearsayStore"}', value: 1 }
           - { labels: '{alertname="HearsayDataGone"}', value: 1 }
           - { labels: '{alertname="HearsayOverloaded"}', value: 1 }
-          - { labels: '{alertname="HearsayDegraded"}', value: 2 }
+          - { labels: '{alertname="HearsayDegraded"}', value: 3 }
           - { labels: '{alertname="HearsayUnhealthy"}', value: 1 }
           - { labels: '{alertname="HearsayStandsStill"}', value: 1 }
           - { labels: '{alertname="HearsayAccused"}', value: 1 }

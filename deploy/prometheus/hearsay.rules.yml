@@ -111,12 +111,12 @@ groups:
           description: "Its answers come late and look like a bad network. Run `hearsay doctor`."
 
       - alert: HearsayDegraded
-        expr: max by (job, member, subject) (hearsay_verdict{job="hearsay", code="degraded"}) > 0
+        expr: max by (job, member, subject) (hearsay_verdict{job="hearsay", code=~"degraded|coordinator-missing"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.member }} is degraded {{ $labels.subject }}"
-          description: "For example, its link port is closed, it allows unencrypted traffic, or it runs on a copy of a data directory. Run `hearsay doctor`."
+          description: "For example, it needs a coordinator, its link port is closed, it allows unencrypted traffic, or it runs on a copy of a data directory. Run `hearsay doctor`."
 
   - name: hearsay-members
     rules:

@@ -27,6 +27,7 @@ export const verdictCodes = [
   'degraded',
   'joining',
   'memory-pressure',
+  'coordinator-missing',
   'lock-held',
   'singleton-failing',
   'object-stuck',

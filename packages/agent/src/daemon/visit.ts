@@ -70,7 +70,7 @@ const recentFailuresMs = 600_000
 /**
  * Starts a temporary agent (a visitor), which joins the application's cluster with the
  * application's environment variables, runs the task, and leaves. Like any agent, the visitor is
- * assigned no keys or work and does not vote. It replicates neither maps nor presence data.
+ * assigned no keys or work. It replicates neither maps nor presence data.
  * @throws CommandFailure with exit code 3 if it finds no process of the application
  */
 export async function visit<Result>(

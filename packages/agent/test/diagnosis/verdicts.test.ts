@@ -505,21 +505,10 @@ test('The diagnosis names the application processes that are degraded or still j
   ])
 })
 
-test('the verdict on processes whose vote has stopped ends with one command for all that they await', () => {
-  const waits = (...awaited) => ({
-    health: { status: 'degraded', reasons: [{ message: 'No majority.' }] },
-    awaited,
-  })
-  const says = { a: waits('x', '10.0.0.9:7946'), b: waits('x', 'y') }
-  const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, says })
-  expect(steps.at(-1).command).toBe('hearsay forget x 10.0.0.9:7946 y')
-  expect(steps.at(-1).text).toContain('jobs can run twice')
-})
-
 test.each([
   [{ x: minute }, 'hearsay forget x'],
   [{ x: minute, y: minute }, 'hearsay forget x y'],
 ])('the verdict on members whose machines are silent ends with a command: %j', (gone, command) => {
   const [{ steps }] = verdicts({ failed: { a: gone, b: gone, c: gone }, silent: Object.keys(gone) })
-  expect(steps.at(-1)).toEqual({ text: expect.stringContaining('jobs can run twice'), command })
+  expect(steps.at(-1)).toEqual({ text: expect.stringContaining('ended for good'), command })
 })

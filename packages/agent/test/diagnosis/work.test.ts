@@ -104,8 +104,15 @@ test('memory pressure is diagnosed as "memory-pressure", and other health proble
   expect(verdicts({}, [pressure])).toMatchObject([
     { code: 'memory-pressure', why: 'web-1: The maps take 90 %.' },
   ])
-  expect(verdicts({}, [pressure, { code: 'no-quorum', message: 'No quorum.' }])).toMatchObject([
-    { code: 'degraded', steps: [{ text: 'web-1: No quorum.' }] },
-    { code: 'memory-pressure' },
+  expect(verdicts({}, [pressure, { code: 'link-unreachable', message: 'No link.' }])).toMatchObject(
+    [{ code: 'degraded', steps: [{ text: 'web-1: No link.' }] }, { code: 'memory-pressure' }],
+  )
+})
+
+test('a process whose calls fail for lack of a coordinator gets one verdict, which names the variable', () => {
+  const found = verdicts({}, [{ code: 'coordinator-missing', message: 'Set a coordinator.' }])
+  expect(found).toMatchObject([
+    { code: 'coordinator-missing', text: 'web-1 needs a coordinator.', members: ['web-1'] },
   ])
+  expect(found[0].steps[0].text).toContain('HEARSAY_COORDINATOR')
 })

@@ -70,6 +70,10 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '{names} 分给 hearsay 的内存即将用尽。',
     '用尽后，它会淘汰可以丢弃的数据，并拒绝新的调用。',
   ],
+  'coordinator-missing': [
+    '{names} 需要协调器。',
+    '应用用到了认领、锁、单例或对象，又会到其他主机上寻找进程。没有协调器，这些调用都会失败，任务也就不会执行。',
+  ],
   'lock-held': [
     '有调用在等待锁“{subject}”，持有者是 {names}。',
     '这把锁已被持有超过一分钟。持有者仍在续租，因此任务不返回，锁就不会释放。',
@@ -158,6 +162,10 @@ export const chineseSteps: Readonly<Record<string, string>> = {
     '用 `cluster.stats().memory` 查看各部分的用量，找出占用来源。',
   'Keep less of that data, or give the process a larger heap with --max-old-space-size.':
     '减少这部分数据，或用 --max-old-space-size 给进程更大的堆。',
+  "Set HEARSAY_COORDINATOR to a database's URL, or to `kubernetes`, and deploy again.":
+    '把 HEARSAY_COORDINATOR 设为数据库的 URL 或 `kubernetes`，然后重新部署。',
+  'If all processes run on one machine, `sqlite` is enough. For containers, use `sqlite:PATH` on a shared volume.':
+    '如果所有进程都在同一台机器上，设为 `sqlite` 即可。容器请用 `sqlite:PATH`，并把文件放在共享的卷上。',
   'If this is the demo, stop it and start it like this.':
     '如果运行的是演示集群，请先停止，再这样启动。',
   'Otherwise restart every agent with --kv go-example. Its store starts empty, so save the keys first.':
@@ -168,8 +176,7 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Find out why it exited: read the last lines of its log.': '看日志的最后几行，找出它退出的原因。',
   'Start it again.': '重新启动它。',
   'If it will not return, dismiss it.': '如果已永久下线，请移除它。',
-  'Dismiss only members that have ended for good. If one still runs, jobs can run twice.':
-    '只移除已经永久结束的成员。如果其中有成员仍在运行，任务可能执行两次。',
+  'Dismiss only members that have ended for good.': '只移除已经永久结束的成员。',
   'If they will not return, dismiss them.': '如果已永久下线，请移除它们。',
   'Check the state of the process. T means that it was stopped, and D that it is waiting for a disk.':
     '查看进程。状态 T：被人暂停；D：在等待磁盘。',

@@ -7,7 +7,7 @@ import { clusterCommand } from './cluster-command.ts'
 
 export const forget = clusterCommand({
   description:
-    "Tells all members that a member is gone for good. Agents stop showing it, stop waiting for its keys, and stop contacting its address unless that is in their --join. The application's processes stop counting it in their vote, so jobs can run twice if it still runs behind a network split. It can rejoin later. Exits with 1 if any name was not forgotten.",
+    'Tells all members that a member is gone for good. Agents stop showing it, stop waiting for its keys, and stop contacting its address unless that is in their --join. A starting process of the application stops waiting for a forgotten address. It can rejoin later. Exits with 1 if any name was not forgotten.',
   operands: [
     {
       form: '<member...>',

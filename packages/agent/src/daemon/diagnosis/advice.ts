@@ -103,10 +103,7 @@ export function forgetStep(names: readonly string[]): Step {
 
 /** The same step for members or addresses that may be running behind a network split. */
 export const forgetSilentStep = (names: readonly string[]): Step =>
-  step(
-    'Dismiss only members that have ended for good. If one still runs, jobs can run twice.',
-    forgetCommand(names),
-  )
+  step('Dismiss only members that have ended for good.', forgetCommand(names))
 
 const processorTime = (info: Place): Step =>
   step(
@@ -316,6 +313,12 @@ export const steps = {
   memory: (): Step[] => [
     step('Find out what uses the memory: `cluster.stats().memory` shows each kind of data.'),
     step('Keep less of that data, or give the process a larger heap with --max-old-space-size.'),
+  ],
+  coordinator: (): Step[] => [
+    step("Set HEARSAY_COORDINATOR to a database's URL, or to `kubernetes`, and deploy again."),
+    step(
+      'If all processes run on one machine, `sqlite` is enough. For containers, use `sqlite:PATH` on a shared volume.',
+    ),
   ],
   storeWire: (): Step[] => [
     step('If this is the demo, stop it and start it like this.', 'npm start -- --kv go-example'),

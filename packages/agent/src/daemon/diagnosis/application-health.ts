@@ -1,6 +1,5 @@
 import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
 import { namesText } from '../../output/names-text.ts'
-import { forgetSilentStep } from './advice.ts'
 import { type Snapshot, verdict } from './snapshot.ts'
 import { ownReasons } from './work.ts'
 
@@ -33,8 +32,6 @@ export function applicationHealth(snapshot: Snapshot): VerdictJson[] {
     const steps: VerdictJson['steps'] = [...namesByMessage]
       .slice(0, MAX_STEPS)
       .map(([message, names]) => ({ text: `${namesText(names)}: ${message}` }))
-    const awaited = new Set(members.flatMap((name) => snapshot.reports.get(name)?.awaited ?? []))
-    if (awaited.size > 0) steps.push(forgetSilentStep([...awaited]))
     const text = `${namesText(members)} ${members.length === 1 ? 'is' : 'are'} ${code}.`
     return verdict(snapshot, { code, text, why: consequences[code], members, steps }, { of: 1 })
   })

@@ -115,8 +115,6 @@ export const reportSchema = z.object({
     })
     .optional()
     .catch(undefined),
-  /** The names and addresses that an operator has to forget for the sender's vote to go on. */
-  awaited: z.array(name).max(reportLimits.seen).optional().catch(undefined),
   /** The ids of the sender's gossip keys, beginning with the key that encrypts. */
   keyIds: z
     .array(z.string().regex(/^[0-9a-f]{16}$/))

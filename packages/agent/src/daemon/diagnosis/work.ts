@@ -26,15 +26,17 @@ const maxOfKind = 5
 export const ownReasons: ReadonlySet<string | undefined> = new Set([
   'object-stuck',
   'memory-pressure',
+  'coordinator-missing',
 ])
 
 /**
- * Returns the verdicts on the application's memory, locks, singletons, objects and jobs. Within a
- * kind, they keep the overview's order.
+ * Returns the verdicts on the application's coordinator, memory, locks, singletons, objects and
+ * jobs. Within a kind, they keep the overview's order.
  */
 export function workVerdicts(snapshot: Snapshot): VerdictJson[] {
   const { locks = [], singletons = [], objects = [], jobs = [] } = snapshot.work ?? {}
   const kinds = [
+    missingCoordinator(snapshot),
     memoryPressure(snapshot),
     locks.flatMap((lock) => heldLock(snapshot, lock)),
     singletons.flatMap((singleton) => failingSingleton(snapshot, singleton)),
@@ -114,6 +116,22 @@ function failedJob(snapshot: Snapshot, { name, runs }: JobOverview): VerdictJson
     steps: steps.job(name, infoOf(snapshot, member)),
   }
   return [verdict(snapshot, about, { of: 1, sinceMs: ageMs })]
+}
+
+function missingCoordinator(snapshot: Snapshot): VerdictJson[] {
+  const members = [...snapshot.reports]
+    .filter(([, { health }]) => health?.reasons.some(({ code }) => code === 'coordinator-missing'))
+    .map(([name]) => name)
+    .sort()
+  if (members.length === 0) return []
+  const about = {
+    code: 'coordinator-missing' as const,
+    text: `${namesText(members)} ${members.length === 1 ? 'needs' : 'need'} a coordinator.`,
+    why: 'The application uses claims, locks, singletons or objects, and looks for peers on other hosts. Without a coordinator, those calls fail, so its jobs do not run.',
+    members,
+    steps: steps.coordinator(),
+  }
+  return [verdict(snapshot, about, { of: 1 })]
 }
 
 function memoryPressure(snapshot: Snapshot): VerdictJson[] {
