@@ -43,7 +43,7 @@ const OVERVIEW = 'hearsay:overview'
 
 /**
  * Builds the overview by asking each process which locks, singletons and objects it holds. Unlike
- * reading the lease store, this works the same way with or without a coordinator.
+ * reading the lease store, this works the same way with every coordinator.
  */
 export class Overviews {
   private readonly node: ClusterNode

@@ -34,7 +34,7 @@ export interface WriteBarrier {
 const FETCH = 'hearsay:map-catch-up'
 /**
  * A trailing message that needs no handler. It keeps our next member state behind the last parts of
- * a large value. With a coordinator, that state is what wakes a lock's next holder.
+ * a large value. That state is what wakes a lock's next holder.
  */
 const END_OF_WRITES = 'hearsay:end-of-writes'
 const FETCH_TIMEOUT_MS = 30_000

@@ -3,8 +3,7 @@ import { bytes, type Database, idOf } from './database.ts'
 
 /**
  * Reads and writes the row of hearsay_stores that identifies this lease store. The column `value`
- * stores the flag `isEstablished`. It is 1 once every process uses the coordinator, and the peers
- * no longer vote on claims and leases.
+ * stores the flag `isEstablished`. It is 1 once every process uses this store.
  */
 export function recordOf(database: Database, app: string, server: string): RecordTable {
   const id = `x'${idOf(app, '')}'`

@@ -21,8 +21,7 @@ const establishSql = (schema: string): string => `
 /**
  * Reads and writes the record that identifies this lease store. It is a row of the lease table, so
  * that it needs no schema change. The column `holder` stores a random id, and `token` stores the
- * flag `isEstablished`. The flag is 1 once every process uses the coordinator, and the peers no
- * longer vote on claims and leases.
+ * flag `isEstablished`. The flag is 1 once every process uses this store.
  */
 export function recordOf(database: Database, app: string, server: string): RecordTable {
   return {

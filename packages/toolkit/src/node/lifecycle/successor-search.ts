@@ -35,7 +35,7 @@ export class SuccessorSearch implements Feature {
       void Promise.all([round, membership.join('search')]).then(() => (isOver = true))
       await leaving.until(() => isOver || this.successors.length > 0, deadline)
     }
-    // Wait until a successor's member state has arrived, because we cannot hand our claims to it
+    // Wait until a successor's member state has arrived, because we cannot hand our state to it
     // before then.
     const isKnown = (name: string): boolean => state.instanceOf(name) !== undefined
     await leaving.until(

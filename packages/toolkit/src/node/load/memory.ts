@@ -46,11 +46,9 @@ export const memoryShares = {
   members: 1 / 4,
   maps: 1 / 4,
   limiters: 1 / 4,
-  /**
-   * The claims and leases that this process stores for the cluster when there is no coordinator.
-   */
+  /** Singletons, and the leases that this process holds. */
   leases: 1 / 8,
-  /** Open objects and singletons. */
+  /** Open objects. */
   objects: 1 / 16,
   streams: 1 / 8,
   adapters: 1 / 8,

@@ -25,44 +25,32 @@ interface Parts {
  *
  * A goodbye does not prove that all work has stopped, because `exit` listeners and worker threads
  * keep running. If the process had unfinished work under a lease, we wait for its real exit, and
- * then one more second. We detect the exit when its link closes. Without a link, we wait until its
- * gossip port refuses connections.
+ * then one more second. We detect the exit when its link closes. Without a link, its leases expire.
  */
 export class Exits {
   /**
    * Emits when no more work can run under the leases of a process. It may emit several times for
    * one process.
    */
-  readonly ended: Emitter<[name: string, instanceId: string, wasAwaited: boolean]>
+  readonly ended: Emitter<[name: string, instanceId: string]>
   /** True if this process is exiting with unfinished work under a lease. */
   hasUnfinishedWork = false
   private readonly node: Parts
-  /**
-   * How we will detect each exit, by instance id: its link closes, or its gossip port refuses
-   * connections.
-   */
-  private readonly watches = new Map<string, 'link' | 'port'>()
+  /** The instance ids of the processes whose exit we are waiting for. */
+  private readonly exiting = new Set<string>()
 
   constructor(node: Parts) {
-    const { membership } = node
     this.node = node
     this.ended = new Emitter((error) => node.failed('Removing a member', error))
-    membership.byes.add((name, instanceId, isExiting) => {
-      if (!isExiting) this.bye(name, instanceId)
-      else if (!this.watches.has(instanceId) && this.watch(instanceId, 'port')) {
-        membership.watchPort({ name, instanceId }, LONGEST_EXIT_MS)
-      }
-    })
-    membership.closedPorts.add((name, instanceId) => {
-      // If we are waiting for the process's link to close, ignore a refusal at its gossip port. The
-      // link is the better evidence, because a proxy or firewall can also refuse connections.
-      if (this.watches.get(instanceId) === 'port') this.closed(name, instanceId)
-    })
   }
 
-  byeOnLink(name: string, instanceId: string, isExiting: boolean): void {
-    if (isExiting) this.watch(instanceId, 'link')
-    else this.bye(name, instanceId)
+  bye(name: string, instanceId: string, isExiting: boolean): void {
+    const { exiting } = this
+    if (!isExiting) this.ended.emit(name, instanceId)
+    else if (exiting.size < MAX_EXITING) {
+      exiting.add(instanceId)
+      this.node.clock.after(LONGEST_EXIT_MS, () => exiting.delete(instanceId))
+    }
   }
 
   /**
@@ -82,7 +70,7 @@ export class Exits {
       if (pinged !== instanceId || (state.instanceOf(name) ?? instanceId) !== instanceId) return
       isRunning = true
       stopListening()
-      if (!this.watches.has(instanceId)) return
+      if (!this.exiting.has(instanceId)) return
       const tookMs = Math.min(clock.now() - sentAt, STATEMENT_MS)
       clock.after(PING_INTERVAL_MS, () => this.closed(name, instanceId, tookMs))
     })
@@ -92,26 +80,8 @@ export class Exits {
     clock.after(STATEMENT_MS + travelMs, () =>
       clock.defer(() => {
         stopListening()
-        if (!isRunning) this.ended.emit(name, instanceId, true)
+        if (!isRunning) this.ended.emit(name, instanceId)
       }),
     )
-  }
-
-  /**
-   * Handles a goodbye that reports no unfinished work. It may have been forwarded by a peer, so the
-   * process's own report of unfinished work on its link overrides it.
-   */
-  private bye(name: string, instanceId: string): void {
-    if (this.watches.get(instanceId) !== 'link') this.ended.emit(name, instanceId, false)
-  }
-
-  private watch(instanceId: string, by: 'link' | 'port'): boolean {
-    const { watches } = this
-    if (!watches.has(instanceId)) {
-      if (watches.size >= MAX_EXITING) return false
-      this.node.clock.after(LONGEST_EXIT_MS, () => watches.delete(instanceId))
-    }
-    watches.set(instanceId, by)
-    return true
   }
 }

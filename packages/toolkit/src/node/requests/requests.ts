@@ -245,7 +245,7 @@ export class Requests {
    * Sends a one-way message to a handler: at most once, and in order with other small messages and
    * requests to that member. The message is dropped if no link to the member opens within a second,
    * or if the link is overloaded.
-   * @param priority an `unordered` or `urgent` message may overtake earlier messages and writes to maps
+   * @param priority an `unordered` message may overtake earlier messages and writes to maps
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE
    */
   send(member: string, handler: string, value: unknown, priority: Priority = 'ordered'): void {

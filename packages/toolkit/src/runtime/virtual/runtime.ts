@@ -95,9 +95,9 @@ export class VirtualRuntime implements Runtime {
     const host = new MemberHost(postToNode, isWorker, undefined, this.hostEnvironment())
     return {
       send,
-      leaveNow: (withinMs, { bye }) => {
+      leaveNow: (withinMs, { isExiting = false }) => {
         if (!isWorker) return
-        send({ type: 'leave', bye })
+        send({ type: 'leave', isExiting })
         this.goodbye = new Promise((resolve) => {
           left = resolve
           this.world.after(withinMs, resolve)
