@@ -33,6 +33,7 @@ function searching(options, environment = {}) {
     self: () => self,
     members: () => [self, { name: 'b' }],
     isJoining: () => true,
+    isLeaving: () => false,
     keyRefuser: () => undefined,
     completeSource: () => undefined,
     changed: vi.fn(),
@@ -88,19 +89,20 @@ describe('the search for peers', () => {
   })
 
   it('counts a forgotten address again from its first answer', async () => {
+    const unreachable = [{ code: 'seeds-unreachable' }]
     let answer = 'b failed'
     const { search, started } = searching({ join: () => [answer] })
     await started
     search.forget('b')
-    expect(search.unanswered.addresses).toEqual([])
+    expect(search.reasons()).not.toMatchObject(unreachable)
     await vi.advanceTimersByTimeAsync(2_000)
-    expect(search.unanswered.addresses).toEqual([])
+    expect(search.reasons()).not.toMatchObject(unreachable)
     answer = 'b failed refusesKey'
     await vi.advanceTimersByTimeAsync(1_000)
     expect(search.refuser).toBe('b')
     answer = 'b failed'
     await vi.advanceTimersByTimeAsync(1_000)
-    expect(search.unanswered.addresses).toEqual(['b'])
+    expect(search.reasons()).toMatchObject(unreachable)
   })
 
   it('reports a refusal of its key after the join only if the process is alone', async () => {
