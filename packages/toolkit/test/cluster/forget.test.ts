@@ -1,7 +1,6 @@
 // @module-tag slow
 import { FORGET, REPORT } from '@hearsay/kv/internal'
 import { describe, expect, it } from 'vitest'
-import { Joining } from '../../src/node/lifecycle/joining.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 
 const bootstrapTimeoutMs = 15_000
@@ -10,17 +9,9 @@ let jobs = 0
 /** An operator who talks to one process. */
 function operatorAt(world: Deployment, { name, node, cluster }) {
   const ask = (request, data) => world.during(node.requests.request(name, request, data))
-  const problem = () => cluster.health().reasons.find(({ code }) => code === 'no-quorum')?.message
-  const advised = () =>
-    /`hearsay forget ([^`]+)`/.exec(problem())?.[1].replaceAll("'", '').split(' ')
   return {
-    problem,
-    advised,
     report: () => ask(REPORT, null),
     forget: (each) => ask(FORGET, each),
-    async followAdvice() {
-      for (const each of advised()) await ask(FORGET, each)
-    },
     wins: () => world.during(cluster.claim(`job ${++jobs}`, { ttlMs: 60_000, timeoutMs: 20_000 })),
   }
 }
@@ -36,18 +27,10 @@ describe('The survivor of three hosts', () => {
     return operator
   }
 
-  it('advises one command, after which jobs run again', async () => {
+  it('runs jobs without any command', async () => {
     await using world = new Deployment(1)
     const operator = await survive(world)
-    expect(operator.advised().sort()).toEqual(['member-1', 'member-2'])
-    await operator.followAdvice()
     expect(await operator.wins()).toBe(true)
-  })
-
-  it('tells `hearsay doctor` the names for that command', async () => {
-    await using world = new Deployment(1)
-    const operator = await survive(world)
-    expect((await operator.report()).awaited).toEqual(operator.advised())
   })
 
   it('stops reporting the failure of a forgotten member', async () => {
@@ -55,16 +38,6 @@ describe('The survivor of three hosts', () => {
     const operator = await survive(world)
     await operator.forget('member-1')
     expect((await operator.report()).sees).toMatchObject([{ name: 'member-2' }])
-  })
-
-  it('advises the id of a silent process whose name a running one has taken', async () => {
-    await using world = new Deployment(1)
-    const operator = await survive(world)
-    await world.join({ name: 'member-1' })
-    await world.advance(15_000)
-    expect(operator.advised().sort()).toEqual([expect.stringMatching(/^member-1#/), 'member-2'])
-    await operator.followAdvice()
-    expect(await operator.wins()).toBe(true)
   })
 })
 
@@ -78,11 +51,10 @@ describe('A new process with a dead host in `join`', () => {
     return { dead, heal, fresh, operator: operatorAt(world, fresh) }
   }
 
-  it('advises forgetting that address, after which jobs run and it is healthy', async () => {
+  it('runs jobs, and is healthy once that address is forgotten', async () => {
     await using world = new Deployment(1)
     const { fresh, operator } = await start(world, 40_000)
-    expect(operator.advised()).toEqual(['10.0.0.1:7946'])
-    await operator.followAdvice()
+    expect(await operator.forget('10.0.0.1:7946')).toBe(true)
     await world.advance(30_000)
     expect(await operator.wins()).toBe(true)
     expect(fresh.cluster.health().reasons).toEqual([])
@@ -105,7 +77,7 @@ describe('A new process with a dead host in `join`', () => {
   it('still joins a process that turns up at the forgotten address', async () => {
     await using world = new Deployment(1)
     const { fresh, heal, operator } = await start(world, 40_000)
-    await operator.followAdvice()
+    expect(await operator.forget('10.0.0.1:7946')).toBe(true)
     heal()
     await world.advance(20_000)
     expect(fresh.cluster.members).toHaveLength(2)
@@ -113,13 +85,13 @@ describe('A new process with a dead host in `join`', () => {
 
   it('counts a forgotten address again once it has answered', async () => {
     await using world = new Deployment(1)
-    const { dead, fresh, heal, operator } = await start(world, 40_000)
-    await operator.followAdvice()
+    const { dead, heal, operator } = await start(world, 40_000)
+    expect(await operator.forget('10.0.0.1:7946')).toBe(true)
     heal()
     await world.advance(20_000)
     world.partition([dead])
     await world.advance(60_000)
-    expect(fresh.node.use(Joining).search.unanswered.addresses).toEqual(['10.0.0.1:7946'])
+    expect(await operator.forget('10.0.0.1:7946')).toBe(true)
   })
 })
 
@@ -141,11 +113,4 @@ it('a process does not forget an address that refuses its key', async () => {
   const fresh = world.start({ key: newKey })
   await world.advance(5_000)
   expect(await operatorAt(world, fresh).forget('10.0.0.1:7946')).toBe(false)
-})
-
-it('a process whose `join` function fails advises no command', async () => {
-  await using world = new Deployment(1)
-  const fresh = world.start({ join: () => Promise.reject(new Error('down')), bootstrapTimeoutMs })
-  await world.advance(40_000)
-  expect(operatorAt(world, fresh).problem()).toContain('or correct `join`.')
 })

@@ -13,58 +13,63 @@ const forever = () => new Promise(() => undefined)
 const hold = (cluster, name) => void cluster.lock(name, forever).catch(() => undefined)
 const inspectorOf = (cluster) => internalsOf(cluster).node.use(Inspector)
 
-describe.each(['the peers', 'a coordinator'])('with leases stored on %s, overview()', (store) => {
-  it('reports who holds each lock and singleton, for how long, and how many callers wait', async () => {
-    const { network } = await virtualCluster(0)
-    const options = store === 'the peers' ? {} : { coordinator: network.coordinator() }
-    const [a, b, c] = [
-      await network.join(options),
-      await network.join(options),
-      await network.join(options),
-    ]
-    await network.advance(10_000)
-    const tokens = []
-    void a.lock('invoice:7', (lease) => forever(tokens.push(lease.token))).catch(() => undefined)
-    c.singleton('outbox', untilAborted)
-    await network.advance(60_000)
-    b.singleton('outbox', untilAborted)
-    for (const cluster of [a, b, c, c]) hold(cluster, 'invoice:7')
-    hold(b, 'invoice:1')
-    await network.advance(5_000)
-    const about = (ms) => expect.closeTo(ms, -3)
-    expect(await b.overview()).toEqual({
-      locks: [
-        {
-          name: 'invoice:7',
-          holder: a.self.name,
-          heldMs: about(65_000),
-          token: tokens[0],
-          waiting: 4,
-        },
-        {
-          name: 'invoice:1',
-          holder: b.self.name,
-          heldMs: about(5_000),
-          token: expect.any(BigInt),
-          waiting: 0,
-        },
-      ],
-      singletons: [{ name: 'outbox', holder: c.self.name, heldMs: about(65_000), failedStarts: 0 }],
-      objects: [],
-      jobs: [],
-      silent: [],
-      truncated: [],
+describe.each(['the default store', 'a coordinator'])(
+  'with leases stored on %s, overview()',
+  (store) => {
+    it('reports who holds each lock and singleton, for how long, and how many callers wait', async () => {
+      const { network } = await virtualCluster(0)
+      const options = store === 'the default store' ? {} : { coordinator: network.coordinator() }
+      const [a, b, c] = [
+        await network.join(options),
+        await network.join(options),
+        await network.join(options),
+      ]
+      await network.advance(10_000)
+      const tokens = []
+      void a.lock('invoice:7', (lease) => forever(tokens.push(lease.token))).catch(() => undefined)
+      c.singleton('outbox', untilAborted)
+      await network.advance(60_000)
+      b.singleton('outbox', untilAborted)
+      for (const cluster of [a, b, c, c]) hold(cluster, 'invoice:7')
+      hold(b, 'invoice:1')
+      await network.advance(5_000)
+      const about = (ms) => expect.closeTo(ms, -3)
+      expect(await b.overview()).toEqual({
+        locks: [
+          {
+            name: 'invoice:7',
+            holder: a.self.name,
+            heldMs: about(65_000),
+            token: tokens[0],
+            waiting: 4,
+          },
+          {
+            name: 'invoice:1',
+            holder: b.self.name,
+            heldMs: about(5_000),
+            token: expect.any(BigInt),
+            waiting: 0,
+          },
+        ],
+        singletons: [
+          { name: 'outbox', holder: c.self.name, heldMs: about(65_000), failedStarts: 0 },
+        ],
+        objects: [],
+        jobs: [],
+        silent: [],
+        truncated: [],
+      })
+      expect(await c.overview({ limit: 1 })).toMatchObject({
+        locks: [{ name: 'invoice:7', waiting: 4 }],
+        truncated: ['locks'],
+      })
+      expect(await c.overview({ prefix: 'invoice:1' })).toMatchObject({
+        locks: [{ name: 'invoice:1' }],
+        singletons: [],
+      })
     })
-    expect(await c.overview({ limit: 1 })).toMatchObject({
-      locks: [{ name: 'invoice:7', waiting: 4 }],
-      truncated: ['locks'],
-    })
-    expect(await c.overview({ prefix: 'invoice:1' })).toMatchObject({
-      locks: [{ name: 'invoice:1' }],
-      singletons: [],
-    })
-  })
-})
+  },
+)
 
 describe('overview() of a singleton whose function throws', () => {
   async function running(work) {

@@ -39,7 +39,7 @@ describe.each([
   })
 
   it.each([
-    ['the leader', 0],
+    ['the oldest', 0],
     ['another process', 2],
   ])('lets every process win a claim during its map writes, if it is %s', async (_role, at) => {
     const { world, all } = await deployBehindLine(3, at, kbitPerSecond)
@@ -54,7 +54,7 @@ describe.each([
 
 // Bursts may cost a lease until a transfer of several windows has measured the line again.
 describe.each([
-  ['the vote', deploy],
+  ['the default store', deploy],
   ['a coordinator', deployWithCoordinator],
 ])('on %s, a process whose fast line suddenly drops to 128 kbit/s', (_store, start) => {
   it.each(Object.entries(senders))('shares no lease, loses no %s, and adapts', async (_, send) => {
@@ -85,12 +85,12 @@ describe.each([
 
 it.each([
   ['a process joins', 4, 0, (world) => world.start()],
-  ['the leader leaves', 5, 1, (_, all) => all[0].cluster.leave()],
-  ['the leader crashes', 5, 1, (_, all) => all[0].crash()],
+  ['the oldest process leaves', 5, 1, (_, all) => all[0].cluster.leave()],
+  ['the oldest process crashes', 5, 1, (_, all) => all[0].crash()],
 ])(
-  'a change of epoch costs no lease if %s while bulk data fills the line of the proposer',
-  async (_, size, proposer, change) => {
-    const { world, all } = await deployBehindLine(size, proposer, 2_000)
+  'no lease is lost if %s while bulk data fills the line of another',
+  async (_, size, sender, change) => {
+    const { world, all } = await deployBehindLine(size, sender, 2_000)
     const signals: AbortSignal[] = []
     const hold = (lease) => {
       signals.push(lease.signal)
@@ -99,7 +99,7 @@ it.each([
     for (const { cluster, name } of all.slice(1, 4)) cluster.lock(name, hold).catch(() => undefined)
     await world.advance(4_000)
     for (let index = 0; index < 1_000; index++)
-      void senders['map writes'](all[proposer].cluster, index)
+      void senders['map writes'](all[sender].cluster, index)
     await world.advance(200)
     void change(world, all)
     await world.advance(45_000)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { codesOf, deploy, Runs, recoveriesOf, untilAborted, winners } from './support.ts'
+import { codesOf, deploy, Runs, untilAborted, winners } from './support.ts'
 
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
@@ -30,7 +30,6 @@ describe('processes whose event loops are all blocked at the same moment', () =>
         const results = await world.during(Promise.all(ticks))
         expect(results.reduce((sum, each) => sum + each)).toBe(1)
       }
-      expect(all.flatMap(recoveriesOf)).toEqual([])
     },
   )
 
@@ -43,10 +42,7 @@ describe('processes whose event loops are all blocked at the same moment', () =>
       const atWaking = busy.map((each) => each.work(20_000).then(() => winners([each], 'report')))
       const since = world.now
       expect(await winners([awake], 'report')).toBe(1)
-      expect(world.now - since).toBeGreaterThan(9_000)
-      expect(world.now - since).toBeLessThan(11_500)
-      expect(recoveriesOf(awake)).toHaveLength(1)
-      expect(codesOf(awake)).toContain('claims-incomplete')
+      expect(world.now - since).toBeLessThan(1_000)
       expect(await world.during(Promise.all(atWaking))).not.toContain(1)
       await world.advance(60_000)
       expect(all.flatMap(codesOf)).toEqual([])
@@ -94,7 +90,7 @@ describe('a lease holder', () => {
     },
   )
 
-  it('keeps a lock granted by a coordinator while its event loop repeatedly blocks for 2.5 s', async () => {
+  it('keeps a lease of 6 s while its event loop repeatedly blocks for 2.5 s', async () => {
     const { world } = await deploy(0)
     const holder = await world.join({ coordinator: world.coordinator(6_000) })
     expect(await codeOf(busyLock(holder, 2_500))).toBe('held')
@@ -119,7 +115,7 @@ describe('a lease holder', () => {
     [3, 0, 1],
     [3, 1, 0],
   ])(
-    'keeps its lock while another process is blocked, and waits at most about 10 s if it makes a claim meanwhile (%i processes, process %i blocked)',
+    'keeps its lock while another process is blocked, and wins a claim at once (%i processes, process %i blocked)',
     { tags: 'simulation' },
     async (count, blocked, index) => {
       const { world, all } = await deploy(count)
@@ -127,7 +123,7 @@ describe('a lease holder', () => {
         all[blocked].block(20_000)
         const since = world.now
         expect(await winners([all[index]], 'report')).toBe(1)
-        expect(world.now - since).toBeLessThan(10_600)
+        expect(world.now - since).toBeLessThan(1_000)
         await world.advance(25_000)
         return signal.aborted
       })

@@ -1,22 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { leaseStoreChecks } from '../../src/coordinators/conformance.ts'
-import { Leasing } from '../../src/leases/leasing.ts'
-import { MESSAGES } from '../../src/leases/peers/protocol.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import { anHour, codesOf, deploy, LINK_PORT, winners } from './support.ts'
-
-describe('the lease store that the processes run among themselves when there is no coordinator', () => {
-  let deployed: Awaited<ReturnType<typeof deploy>>
-  const checks = leaseStoreChecks(async () => ({
-    stores: deployed.all.map(({ node }) => node.use(Leasing).peers),
-    advance: (ms) => deployed.world.advance(ms),
-    close: () => undefined,
-  }))
-  it.each(checks)('$name', { tags: 'simulation' }, async ({ run }) => {
-    deployed = await deploy(4)
-    await deployed.world.during(run())
-  })
-})
 
 const startThree = (world: Deployment, minimum: number, dnsLagMs: number) =>
   [1, 2, 3].map(() => world.start({ minimum }, { dnsLagMs }))
@@ -81,14 +65,13 @@ describe('a claim never has two winners', () => {
     const all = startThree(world, 1, 0)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
     await world.advance(70_000)
-    expect(await winners(all, 'report', { ttlMs: 5_000 })).toBeLessThan(2)
+    expect(await winners(all, 'report', { ttlMs: 5_000 })).toBe(1)
     expect(codesOf(all[2])).toContain('link-unreachable')
-    expect(all[2].warnings).toContainEqual(expect.stringMatching(/"report".*link port/))
   })
 
   it('when two processes that each began alone meet by gossip, but not over a link', async () => {
     const { world, all } = await deploy(2, { join: [] })
-    expect(await winners(all, 'apart')).toBe(2)
+    expect(await winners(all, 'apart')).toBe(1)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
     await world.during(all[1].node.membership.join([`${all[0].machine.host}:7946`]))
     await world.advance(1_000)
@@ -125,11 +108,12 @@ describe('a claim never has two winners', () => {
     expect([await claim, next.cluster.stats().claims.lost]).toEqual([0, 1])
   })
 
-  it('during a long network split, if `minimum` is a majority of the processes', {
+  it('during a long network split, in which one side has fewer processes than `minimum`', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0]])
+    await world.advance(20_000)
     expect(await winners(all, 'report', { ttlMs: 40_000 })).toBe(1)
     expect(all[0].cluster.stats().claims).toEqual({ won: 0, lost: 0, undecided: 1, waiting: 0 })
     expect(all[0].cluster.health()).toMatchObject({ ready: true, status: 'degraded' })
@@ -155,15 +139,13 @@ describe('a claim stays taken', () => {
     const { world, all } = await deploy(5)
     await winners(all, 'report')
     for (const each of all.slice(0, 4)) {
-      // The last process would take the death of the other's host for a split.
-      if (each === all[3]) each.crash()
-      else each.powerOff()
+      each.powerOff()
       await world.advance(20_000)
     }
     expect([await winners([all[4]], 'report'), await winners([all[4]], 'new')]).toEqual([0, 1])
   })
 
-  it('when the links are briefly down and the only process that has a copy of the claim leaves', async () => {
+  it('when the links are briefly down and the process that won it leaves', async () => {
     const { world, all } = await deploy(2)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
     all[0].machine.resetConnections()
@@ -173,7 +155,7 @@ describe('a claim stays taken', () => {
     expect(await winners([all[1]], 'report')).toBe(0)
   })
 
-  it('when the links are briefly down and all processes that have a copy of the claim leave together', {
+  it('when the links are briefly down and all old processes leave together', {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -195,12 +177,12 @@ describe('a claim stays taken', () => {
     expect([await winners([next], 'report'), await winners([next], 'new')]).toEqual([0, 1])
   })
 
-  it('unless its only copy cannot be handed over, in which case the leaving process warns', async () => {
-    const { world, all } = await deploy(2, { minimum: 1 })
+  it('when the process that won it leaves during a network split', async () => {
+    const { world, all } = await deploy(2)
     world.partition([all[0]])
-    await winners([all[0]], 'report')
+    expect(await winners([all[0]], 'report')).toBe(1)
     await all[0].stop()
-    expect(all[0].warnings).toContainEqual(expect.stringContaining('won again'))
+    expect(await winners([all[1]], 'report')).toBe(0)
   })
 
   it('until its ttlMs has passed, and no longer', async () => {
@@ -242,12 +224,12 @@ it('a process that exits with an undecided claim logs a warning', async () => {
 
 it('a claim returns false if it is still undecided when drainTimeoutMs expires, and the process logs a warning before leave() resolves', async () => {
   const { world, all } = await deploy(3, { drainTimeoutMs: 100 })
-  world.partition([all[2]])
+  world.defaultStore.cut([all[2].runtime])
   const results = []
   void all[2].cluster.claim('job', anHour).then((isWon) => results.push(isWon))
   await all[2].stop()
   expect(results).toEqual([false])
-  expect(all[2].warnings).toContainEqual(expect.stringMatching(/"job".*has left the cluster/))
+  expect(all[2].warnings).toContainEqual(expect.stringMatching(/"job".*is cut off/))
 })
 
 it('claims without timeoutMs keep waiting while an unreachable seed host delays joining', {
@@ -255,7 +237,7 @@ it('claims without timeoutMs keep waiting while an unreachable seed host delays 
 }, async () => {
   const { world, all } = await deploy(1)
   all[0].powerOff()
-  const { cluster } = await world.join({ join: [all[0].machine.host], minimum: 1 })
+  const { cluster } = await world.join({ join: [all[0].machine.host] })
   const hasty = cluster.claim('hasty', { ttlMs: 30_000, timeoutMs: 30_000 })
   // More than are decided at once, so some of them wait in the queue.
   const claims = Array.from({ length: 300 }, (_, n) => cluster.claim(`${n}`, { ttlMs: 30_000 }))
@@ -272,20 +254,12 @@ it.each([0, Number.NaN, Number.POSITIVE_INFINITY])(
   },
 )
 
-it('malformed messages to an acceptor are counted and dropped', async () => {
-  const { world, all } = await deploy(2)
-  const bad = [null, { type: 'claim' }, [{ type: 'claim', key: 1 }], [{ type: 'unknown' }]]
-  for (const data of bad)
-    await world.during(all[1].node.requests.request(all[0].name, MESSAGES, data).catch(String))
-  expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([4, 1])
-})
-
 it('a claim lasts for its whole ttlMs even if the wall clock jumps while it is being decided', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
-  const [leader, caller, other] = all
-  leader.powerOff()
+  const [, caller, other] = all
+  world.after(3_000, world.defaultStore.cut())
   let isWon: boolean | undefined
   void caller.cluster.claim('report', anHour).then((result) => (isWon = result))
   while (isWon === undefined) {

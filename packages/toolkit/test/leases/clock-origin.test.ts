@@ -4,7 +4,7 @@ import { CLOCK_ORIGINS } from '../../../../test/support/clock-origins.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { codesOf, Runs, winners } from './support.ts'
 
-/** What the vote decides among four processes, through a block, a cut, a crash and a goodbye. */
+/** What is decided among four processes, through a block, a cut, a crash and a goodbye. */
 async function outcomeFrom(clockOriginMs: number) {
   await using world = new Deployment(1)
   const runs = new Runs()
@@ -37,8 +37,11 @@ async function outcomeFrom(clockOriginMs: number) {
   return { steps, overlaps: runs.overlaps, colour: d.cluster.map('settings').get('colour') }
 }
 
-it.each(CLOCK_ORIGINS)('the vote decides the same if clocks start at %d', async (originMs) => {
-  const expected = await outcomeFrom(0)
-  expect(expected.steps.map((step) => step.winners)).toEqual([1, 1, 1, 1, 1, 1])
-  expect(await outcomeFrom(originMs)).toEqual(expected)
-})
+it.each(CLOCK_ORIGINS)(
+  'claims and leases are decided alike if clocks start at %d',
+  async (originMs) => {
+    const expected = await outcomeFrom(0)
+    expect(expected.steps.map((step) => step.winners)).toEqual([1, 1, 1, 1, 1, 1])
+    expect(await outcomeFrom(originMs)).toEqual(expected)
+  },
+)

@@ -38,29 +38,27 @@ function engineIn(world: Deployment) {
   return { coordinator, state }
 }
 
-it('no job runs twice, and existing claims stay taken, when a rolling deploy adds a coordinator', {
+it('nothing runs twice at once when a rolling deploy adds a coordinator, which takes over after the last old process', {
   tags: 'slow',
 }, async () => {
   const { world, all } = await deploy(3)
-  const { coordinator } = engineIn(world)
+  const coordinator = world.coordinator()
   const runs = new Runs()
   for (const each of all) runs.add(each)
   expect(await winners(all, 'before')).toBe(1)
   for (const step of ['a', 'b', 'c']) {
     all.push(await world.join({ coordinator }))
     runs.add(all[3])
-    expect(codesOf(all[3])).toContain('coordinator-mixed')
     expect([await winners(all, step), await winners(all, 'before')]).toEqual([1, 0])
+    expect(codesOf(all[3])).toContain('coordinator-differs')
     await all.shift()?.stop()
-    expect(await winners(all, step)).toBe(0)
   }
-  await world.advance(10_000)
+  await world.advance(12_000)
   expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
   expect(all.flatMap(codesOf)).toEqual([])
+  expect(await winners(all, 'after')).toBe(1)
   for (const each of all) each.crash()
-  const next = await world.join({ coordinator })
-  for (const key of ['before', 'a', 'b', 'c']) expect(await winners([next], key)).toBe(0)
-  expect(await winners([next], 'after')).toBe(1)
+  expect(await winners([await world.join({ coordinator })], 'after')).toBe(0)
 })
 
 it('no process wins a claim while the coordinator is down, and no job runs twice during a network split', {

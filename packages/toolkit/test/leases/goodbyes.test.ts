@@ -1,6 +1,5 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Lease } from '../../src/index.ts'
-import { Leasing } from '../../src/leases/leasing.ts'
 import {
   anHour,
   deploy,
@@ -8,7 +7,6 @@ import {
   filterLinks,
   forever,
   Runs,
-  recoveriesOf,
   untilAborted,
 } from './support.ts'
 
@@ -55,22 +53,19 @@ describe('when gossip wrongly reports that a running process has left, because a
     },
   )
 
-  // By default, a pair without links decides nothing, which would hide what these two tests check.
-  const alone = { minimum: 1 }
-
-  it('does not let a lock or a claim be granted twice if it leads a two-process cluster, even if its links are cut', {
+  it('does not let a lock or a claim be granted twice if it is the older of a two-process cluster, even if its links are cut', {
     tags: 'simulation',
   }, async () => {
-    const { world, all } = await deploy(3, alone)
+    const { world, all } = await deploy(3)
     const [first, paused, former] = all
     const wakesAt = world.now + 53_000
     paused.pause(53_000)
     await former.stop()
     await world.advance(40_000)
     const machine = { host: former.machine.host, wallOffsetMs: -600_000 }
-    const holder = await world.join({ ...alone, name: former.name }, machine)
+    const holder = await world.join({ name: former.name }, machine)
     await first.stop()
-    const other = await world.join(alone)
+    const other = await world.join()
     const leases: Lease[] = []
     holder.cluster.lock('x', (lease) => leases.push(lease) && untilAborted(lease)).catch(() => 0)
     await world.advance(300)
@@ -87,21 +82,20 @@ describe('when gossip wrongly reports that a running process has left, because a
     expect(overlaps).toBe(0)
   })
 
-  it('has time to refute that report, even if its links have been down for a long time', {
+  it('does not let a claim be won twice, even if its links have been down for a long time', {
     tags: 'simulation',
   }, async () => {
-    const { world, all } = await deploy(2, alone)
-    const [leader, other] = all
-    cutLinks(leader)
+    const { world, all } = await deploy(2)
+    const [oldest, other] = all
+    cutLinks(oldest)
     await world.advance(6_000)
     const { membership } = other.node
     const [member] = membership.peers
-    membership.receive({ type: 'absent', name: leader.name, how: 'left' })
+    membership.receive({ type: 'absent', name: oldest.name, how: 'left' })
     await world.advance(2_000)
     membership.receive({ type: 'present', member })
     const claims = all.map(({ cluster }) => cluster.claim('k', anHour).catch(() => false))
-    expect(await world.during(Promise.all(claims))).toEqual([true, false])
-    expect(recoveriesOf(other)).toEqual([])
+    expect((await world.during(Promise.all(claims))).sort()).toEqual([false, true])
   })
 
   it('counts towards `minimum` again after it has refuted the report', {
@@ -119,7 +113,7 @@ describe('when gossip wrongly reports that a running process has left, because a
 })
 
 describe.each(['stop', 'exit'])('a lock holder that calls %s() after its links were cut', (end) => {
-  async function waitAfterEnd(count, index, arrange) {
+  async function waitAfterEnd(count, index) {
     const { world, all } = await deploy(count)
     const [holder, waiter] = [all[index], all[1 - index]]
     holder.cluster.lock('x', untilAborted).catch(() => undefined)
@@ -127,7 +121,6 @@ describe.each(['stop', 'exit'])('a lock holder that calls %s() after its links w
     const ran = waiter.cluster.lock('x', () => world.now)
     let leftAt = Number.NaN
     waiter.cluster.on('leave', () => (leftAt = world.now))
-    arrange?.(all)
     cutLinks(holder)
     await holder[end]()
     return (await ran) - leftAt
@@ -139,25 +132,16 @@ describe.each(['stop', 'exit'])('a lock holder that calls %s() after its links w
     [3, 0],
     [3, 1],
   ])(
-    'frees its lock by announcing its leave over gossip (%i processes, holder %i)',
+    'frees its lock within a lease (%i processes, holder %i)',
     { tags: 'simulation' },
     async (count, index) => {
-      expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
+      expect(await waitAfterEnd(count, index)).toBeLessThan(9_000)
     },
   )
-
-  it('frees its lock even if the first packet that announces its leave is lost', {
-    tags: 'simulation',
-  }, async () => {
-    const loseFirst = (all) => {
-      for (const { node } of all) vi.spyOn(node.membership.byes, 'emit').mockReturnValueOnce()
-    }
-    expect(await waitAfterEnd(3, 1, loseFirst)).toBeLessThan(end === 'stop' ? 1_000 : 2_000)
-  })
 })
 
 describe('a lease holder that exits', () => {
-  it('keeps its lock until its gossip port closes, if its links are cut', {
+  it('keeps its lock until the lease expires, if its links are cut', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
@@ -169,11 +153,11 @@ describe('a lease holder that exits', () => {
     await holder.exit(1_500)
     const endedAt = world.now
     expect((await ran) - endedAt).toBeGreaterThanOrEqual(1_000)
-    expect((await ran) - endedAt).toBeLessThan(1_500)
+    expect((await ran) - endedAt).toBeLessThan(9_000)
   })
 
   it.each([
-    ['the peers', deploy],
+    ['the default store', deploy],
     ['a coordinator', deployWithCoordinator],
   ])(
     'keeps its lock until its process has really ended, even if the network resets its link earlier (lock granted by %s)',
@@ -196,13 +180,13 @@ describe('a lease holder that exits', () => {
     tags: 'simulation',
   }, async () => {
     const { world, all } = await deploy(3, { leaseMs: 60_000 })
-    const [leader, other, holder] = all
+    const [oldest, other, holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
     await world.advance(2_000)
-    for (const each of [leader, other]) each.block(1_400)
+    for (const each of [oldest, other]) each.block(1_400)
     await holder.exit()
     world.start({ name: holder.name }, { host: holder.machine.host })
-    expect(await leader.cluster.lock('x', () => 'ran', { timeoutMs: 3_500 })).toBe('ran')
+    expect(await oldest.cluster.lock('x', () => 'ran', { timeoutMs: 3_500 })).toBe('ran')
   })
 
   it('loses its singleton to another process promptly, even if a new process joins meanwhile', async () => {
@@ -219,12 +203,12 @@ describe('a lease holder that exits', () => {
     expect(runs.started).toHaveLength(2)
   })
 
-  it('frees its lock within 2 s even if it cannot reach the leader itself', async () => {
+  it('frees its lock within 2 s even if it cannot reach the oldest process', async () => {
     const { world, all } = await deploy(4)
-    const [leader, waiter, , holder] = all
+    const [oldest, waiter, , holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
     await world.advance(2_000)
-    world.partition([leader], [holder])
+    world.partition([oldest], [holder])
     const since = world.now
     void holder.exit()
     expect((await waiter.cluster.lock('x', () => world.now)) - since).toBeLessThan(2_000)
@@ -258,11 +242,11 @@ describe('a lease holder that exits', () => {
       'keeps its lock until the lease expires if the other processes never notice the exit',
       60_000,
       5_000,
-      7_500,
+      9_000,
     ],
   ])('%s', { tags: 'slow' }, async (_title, delayMs, fromMs, toMs) => {
     const { world, all } = await deploy(3)
-    const [leader, , holder] = all
+    const [oldest, , holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
     await world.advance(2_000)
     for (const { exits } of all.map(({ node }) => node)) {
@@ -271,23 +255,8 @@ describe('a lease holder that exits', () => {
     }
     const since = world.now
     void holder.exit()
-    const waitedMs = (await leader.cluster.lock('x', () => world.now)) - since
+    const waitedMs = (await oldest.cluster.lock('x', () => world.now)) - since
     expect(waitedMs).toBeGreaterThanOrEqual(fromMs)
     expect(waitedMs).toBeLessThan(toMs)
-    expect(recoveriesOf(leader)).toEqual([])
-  })
-})
-
-it('a new leader does not free the lock of a running process, even if it wrongly believes that the process has left', {
-  tags: 'slow',
-}, async () => {
-  const { world, all } = await deploy(3)
-  const [leader, next, holder] = all
-  next.node.use(Leasing).driver.machine.onDeparture(holder.node.use(Leasing).driver.self, 'left')
-  holder.cluster.lock('x', forever).catch(() => undefined)
-  await world.advance(1_000)
-  await leader.stop()
-  await expect(next.cluster.lock('x', () => 'ran', { timeoutMs: 10_000 })).rejects.toMatchObject({
-    code: 'ERR_TIMEOUT',
   })
 })

@@ -25,24 +25,17 @@ async function timeToStop(world, all) {
 describe.each(['addresses', 'DNS'])(
   'With discovery by %s, a new process whose connections are briefly refused',
   (discovery) => {
-    const cases = [1, 2].flatMap((size) =>
-      [1_500, 4_950].flatMap((outageMs) =>
-        [false, true].map((switches) => ({ size, outageMs, switches })),
-      ),
-    )
+    const cases = [1, 2].flatMap((size) => [1_500, 4_950].map((outageMs) => ({ size, outageMs })))
 
     it.each(cases)(
-      'gets the claims of the old processes, even if they stop as soon as it is ready: %j',
+      'does not win the claims of the old processes, even if they stop as soon as it is ready: %j',
       { tags: 'simulation' },
-      async ({ size, outageMs, switches }) => {
+      async ({ size, outageMs }) => {
         const { world } = await deploy(0)
         const options = discovery === 'DNS' ? {} : { join: listOf(size + 1) }
-        // One process does not outnumber the listed address that has yet to answer.
-        const isAlone = size === 1 && discovery === 'addresses'
-        const old = await start(world, size, isAlone ? { ...options, minimum: 1 } : options)
+        const old = await start(world, size, options)
         expect(await winners(old, 'job')).toBe(1)
-        const coordinator = switches ? world.coordinator() : undefined
-        const newcomer = world.start({ ...options, coordinator }, { host: HOSTS[size] })
+        const newcomer = world.start(options, { host: HOSTS[size] })
         refuse(world, size === 1 ? old[0] : newcomer, outageMs)
         await world.during(newcomer.started)
         expect(newcomer.cluster.health().ready).toBe(true)
@@ -56,7 +49,7 @@ describe.each(['addresses', 'DNS'])(
   },
 )
 
-it('A new process receives the existing claims even if its connections are briefly refused and it reuses the address of a process that just left', {
+it('A new process wins no existing claim even if its connections are briefly refused and it reuses the address of a process that just left', {
   tags: 'simulation',
 }, async () => {
   const { world } = await deploy(0)
@@ -85,64 +78,25 @@ it('The last process logs no warning when it leaves long after SIGTERM and its p
   expect(last.warnings).toEqual([])
 })
 
-describe('The last process of a cluster, which waits for a new process to take over its state before it leaves,', () => {
-  async function lastOf(world, options, hasClaim = true) {
+describe('The last process of a cluster leaves within 2 s, without a warning,', () => {
+  it.each([
+    ['`join` lists another address', { join: listOf(2) }],
+    ['discovery lists no other process', {}],
+  ])('if %s', async (_, options) => {
+    const { world } = await deploy(0)
     const [first, last] = await start(world, 2, options)
-    if (hasClaim) expect(await winners([last], 'job')).toBe(1)
+    expect(await winners([last], 'job')).toBe(1)
     await first.stop()
     await world.advance(1_000)
-    return last
-  }
-
-  it('stops waiting after 7 s, without a warning, if no process appears', async () => {
-    const { world } = await deploy(0)
-    const last = await lastOf(world, { join: listOf(2) })
-    const tookMs = await timeToStop(world, [last])
-    expect(tookMs).toBeGreaterThan(7_000)
-    expect(tookMs).toBeLessThan(8_500)
+    expect(await timeToStop(world, [last])).toBeLessThan(2_000)
     expect(last.warnings).toEqual([])
   })
 
-  it('stops waiting after drainTimeoutMs if that timeout is shorter than the usual wait', async () => {
-    const { world } = await deploy(0)
-    const last = await lastOf(world, { join: listOf(2), drainTimeoutMs: 2_000 })
-    const startedAt = world.now
-    await world.during(last.node.drain(2_000))
-    await last.stop()
-    expect(world.now - startedAt).toBeLessThan(3_500)
-  })
-
-  it('skips the wait once the claims have moved to a coordinator', {
-    tags: 'simulation',
-  }, async () => {
-    const { world } = await deploy(0)
-    const [old] = await start(world, 1, { join: listOf(2), minimum: 1 })
-    expect(await winners([old], 'job')).toBe(1)
-    const options = { join: listOf(2), coordinator: world.coordinator() }
-    const last = await world.join(options, { host: HOSTS[1] })
-    await old.stop()
-    await world.advance(60_000)
-    expect(await timeToStop(world, [last])).toBeLessThan(2_000)
-  })
-
-  it.each([
-    ['there is no claim', () => ({ join: listOf(2) }), false],
-    ['discovery lists no other process', () => ({}), true],
-    [
-      'a coordinator decides the claims',
-      (world) => ({ join: listOf(2), coordinator: world.coordinator() }),
-      true,
-    ],
-  ])('skips the wait if %s', async (_, optionsIn, hasClaim) => {
-    const { world } = await deploy(0)
-    const last = await lastOf(world, optionsIn(world), hasClaim)
-    expect(await timeToStop(world, [last])).toBeLessThan(2_000)
-  })
-
-  it('skips the wait if all processes stop together', async () => {
+  it('if all processes stop together', async () => {
     const { world } = await deploy(0)
     const all = await start(world, 3, { join: listOf(3) })
     expect(await winners(all, 'job')).toBe(1)
     expect(await timeToStop(world, all)).toBeLessThan(2_000)
+    expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 })

@@ -4,12 +4,6 @@ import { Leasing } from '../../src/leases/leasing.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { anHour, deploy, Runs, untilAborted, winners } from './support.ts'
 
-function fill({ node }: VirtualProcess, count: number) {
-  const { log, epochs } = node.use(Leasing).driver.machine
-  for (let index = 0; index < count; index++)
-    log.write(0, `old ${index}`, 'holder', anHour.ttlMs, epochs.established)
-}
-
 describe.each([
   [3, 300],
   [5, 300],
@@ -45,28 +39,21 @@ describe.each([
   })
 })
 
-it.each(['claims', 'maps'])(
-  'a new process keeps joining past bootstrapTimeoutMs while it is still copying %s',
-  async (kind) => {
-    const { world, all } = await deploy(1)
-    const map = all[0].cluster.map('large')
-    if (kind === 'claims') fill(all[0], 30_000)
-    else
-      await Promise.all(
-        Array.from({ length: 300 }, (_, key) => map.set(`${key}`, 'x'.repeat(30_000))),
-      )
-    world.network.change({ delayMs: [100, 100] })
-    const since = world.now
-    const next = await world.join({ bootstrapTimeoutMs: 4_000 })
-    await next.cluster.ready({ members: 2 })
-    expect(world.now - since).toBeGreaterThan(4_000)
-    expect([next.cluster.map('large').size, next.warnings]).toEqual([map.size, []])
-  },
-)
+it('a new process keeps joining past bootstrapTimeoutMs while it is still copying maps', async () => {
+  const { world, all } = await deploy(1)
+  const map = all[0].cluster.map('large')
+  await Promise.all(Array.from({ length: 300 }, (_, key) => map.set(`${key}`, 'x'.repeat(30_000))))
+  world.network.change({ delayMs: [100, 100] })
+  const since = world.now
+  const next = await world.join({ bootstrapTimeoutMs: 4_000 })
+  await next.cluster.ready({ members: 2 })
+  expect(world.now - since).toBeGreaterThan(4_000)
+  expect([next.cluster.map('large').size, next.warnings]).toEqual([map.size, []])
+})
 
-it('a singleton keeps running during a rolling deploy in which many claims must be copied', async () => {
+it('a singleton keeps running during a rolling deploy on a slow network', async () => {
   const { world, all } = await deploy(3)
-  fill(all[0], 30_000)
+  expect(await winners(all, 'old')).toBe(1)
   await world.advance(2_000)
   const next = [await world.join(), await world.join(), await world.join()]
   const runs = new Runs()
@@ -74,18 +61,7 @@ it('a singleton keeps running during a rolling deploy in which many claims must 
   await world.advance(1_000)
   world.network.change({ delayMs: [100, 100] })
   for (const each of all) await each.stop()
-  expect(await winners(next, 'old 29999')).toBe(0)
-  expect([runs.started.length, runs.running.length]).toEqual([1, 1])
-})
-
-it('a singleton keeps running while a second process copies many claims', async () => {
-  const { world, all } = await deploy(1)
-  const runs = new Runs()
-  runs.add(all[0])
-  fill(all[0], 40_000)
-  world.network.change({ delayMs: [50, 150] })
-  await world.join()
-  await world.advance(25_000)
+  expect(await winners(next, 'old')).toBe(0)
   expect([runs.started.length, runs.running.length]).toEqual([1, 1])
 })
 
@@ -114,14 +90,14 @@ describe('a backlog of claims', () => {
   })
 })
 
-it('a new process waits to copy the existing claims when the only process that has them is blocked', async () => {
+it('a new process does not win an existing claim while its winner is blocked', async () => {
   const { world, all } = await deploy(1)
-  fill(all[0], 5_000)
+  expect(await winners(all, 'old')).toBe(1)
   world.network.change({ delayMs: [20, 20] })
   const next = world.start()
   while (next.node.view.joined.length === 0) await world.advance(10)
   all[0].block(8_000)
-  expect([await winners([next], 'old 4999'), await winners([next], 'new')]).toEqual([0, 1])
+  expect([await winners([next], 'old'), await winners([next], 'new')]).toEqual([0, 1])
 })
 
 it('renewing 1,000 leases causes about as much traffic as renewing one', async () => {
@@ -139,4 +115,14 @@ it('renewing 1,000 leases causes about as much traffic as renewing one', async (
   for (let index = 1; index < 1_000; index++) void hold(index)
   expect(await bytesPerSecond()).toBeLessThan(1.2 * withOne)
   expect(cluster.stats().locks).toMatchObject({ held: 1_000, lost: 0 })
+})
+
+it('every process of an idle cluster sends under 2 kB in 10 s', async () => {
+  const { world, all } = await deploy(9)
+  await winners(all, 'report')
+  await world.advance(5_000)
+  const before = all.map(({ traffic }) => traffic.bytes)
+  await world.advance(10_000)
+  const sent = all.map(({ traffic }, index) => traffic.bytes - before[index])
+  expect(Math.max(...sent)).toBeLessThan(2_000)
 })

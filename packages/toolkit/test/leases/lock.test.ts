@@ -1,6 +1,5 @@
-import { describe, expect, it, vi } from 'vitest'
-import { Leasing } from '../../src/leases/leasing.ts'
-import { anHour, deploy, untilAborted } from './support.ts'
+import { describe, expect, it } from 'vitest'
+import { deploy, untilAborted } from './support.ts'
 
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
@@ -34,7 +33,7 @@ describe('a lock', () => {
     expect(world.now - since).toBeLessThan(3_000)
   })
 
-  it('stays held while all acceptors are replaced', { tags: 'slow' }, async () => {
+  it('stays held while the oldest processes leave', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(6)
     const result = await all[5].cluster.lock('job', async () => {
       await Promise.all(all.slice(0, 3).map((each) => each.stop()))
@@ -81,13 +80,14 @@ describe('a lock', () => {
     expect(await codeOf(all[0].cluster.lock('job', () => 'ran', options))).toBe('ERR_ABORTED')
   })
 
-  it('aborts its holder before another process can acquire it, when the holder is cut off from the cluster', {
+  it('aborts its holder before another process can acquire it, when the holder is cut off from the cluster and the store', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     let wasAborted: Promise<boolean> | undefined
     const holding = all[0].cluster.lock('job', (lease) => {
       world.partition([all[0]])
+      world.defaultStore.cut([all[0].runtime])
       wasAborted = all[1].cluster.lock('job', () => lease.signal.aborted)
       return untilAborted(lease)
     })
@@ -107,16 +107,17 @@ describe('a lock', () => {
       'ERR_CLOSED',
       'ERR_CLOSED',
     ])
-    expect(await all[1].cluster.lock('job', () => 1, { timeoutMs: 1_000 })).toBe(1)
+    // The work had not ended when the process left, so its lease has to expire.
+    expect(await all[1].cluster.lock('job', () => 1, { timeoutMs: 9_000 })).toBe(1)
   })
 
   it('stays held until its callback ends, even if it was granted while its process was leaving', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(3)
-    // With a claim to hand over and blocked successors, the leader takes a while to leave.
-    await all[0].cluster.claim('key', anHour)
+    // With a map to hand over and blocked successors, the process takes a while to leave.
     for (const each of all.slice(1)) each.block(500)
+    void all[0].cluster.map('m').set('key', 1, { acks: 0 })
     const stopping = all[0].stop()
     await world.advance(100)
     const work = ({ signal }) => world.advance(1_000).then(() => signal.aborted)
@@ -143,8 +144,8 @@ describe('a lock', () => {
     await all[2].cluster
       .lock('job', async () => {
         await codeOf(all[1].cluster.lock('job', () => 'ran', { timeoutMs: 100 }))
-        all[2].block(7_000)
-        await world.advance(10_000)
+        all[2].block(9_000)
+        await world.advance(12_000)
         return await all[1].cluster.lock('job', () => 'ran', { timeoutMs: 1_000 })
       })
       .catch(() => undefined)
@@ -166,7 +167,7 @@ it('a process refuses the 5,001st lock or singleton, and the earlier ones keep w
 })
 
 it.each([1, 40, 150])(
-  'waiters get a lock in order across a change of leader, with a network delay of %i ms',
+  'waiters get a lock in order while the oldest process leaves, with a network delay of %i ms',
   { tags: 'slow' },
   async (delayMs) => {
     const { world, all } = await deploy(6)
@@ -188,7 +189,7 @@ it.each([1, 40, 150])(
   },
 )
 
-it('taking a free lock needs at most four socket writes, and handing over a contended lock needs about three', {
+it('taking a free lock needs at most four socket writes, and handing over a contended lock needs about eight', {
   tags: 'slow',
 }, async () => {
   const { all } = await deploy(5)
@@ -202,36 +203,5 @@ it('taking a free lock needs at most four socket writes, and handing over a cont
     return (writes() - before) / (100 * contenders.length)
   }
   expect(await writesPerTurn([all[4]])).toBeLessThanOrEqual(4)
-  expect(await writesPerTurn([all[3], all[4]])).toBeLessThan(3.5)
+  expect(await writesPerTurn([all[3], all[4]])).toBeLessThan(8.5)
 })
-
-it.each([
-  ['the former leader', 0],
-  ['a process that is no acceptor', 2],
-])(
-  'a lock that %s releases just after the new leader has asked about it is free at once',
-  async (_, index) => {
-    const { world, all } = await deploy(5)
-    world.network.change({ delayMs: [1, 3] })
-    // A real leader sends its questions at once, but its announcement only at the end of the turn.
-    const { driver } = all[1].node.use(Leasing)
-    const announce = driver.announce.bind(driver)
-    vi.spyOn(driver, 'announce').mockImplementation((history) =>
-      world.after(10, () => announce(history)),
-    )
-    const asked = Promise.withResolvers<void>()
-    const { leases } = all[index].node.use(Leasing).driver.machine
-    const onCheck = leases.onCheck.bind(leases)
-    vi.spyOn(leases, 'onCheck').mockImplementation((from, check) => {
-      onCheck(from, check)
-      asked.resolve()
-    })
-    // The former leader has more work to finish, so its exit does not free the lock yet.
-    void all[0].cluster.lock('report', () => world.advance(3_000))
-    const released = all[index].cluster.lock('invoice', () => asked.promise.then(() => world.now))
-    await world.advance(100)
-    void all[0].stop()
-    const next = all[1].cluster.lock('invoice', () => world.now)
-    expect((await world.during(next)) - (await released)).toBeLessThan(100)
-  },
-)

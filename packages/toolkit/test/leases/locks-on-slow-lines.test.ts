@@ -32,8 +32,8 @@ function handOver({ world, writer, other, write }, count, bytes) {
 
 // At 128 kbit/s, 200 kB need more than two leases.
 describe.each([
-  ['the leader', 0],
-  ['a follower', 1],
+  ['the older process', 0],
+  ['the younger process', 1],
 ])('while the writes of %s fill a slow line', (_role, at) => {
   it('a lock under which they were not made passes back and forth', async () => {
     const { world, writer, other, write, timed } = await behindLine(at, 128)

@@ -5,7 +5,6 @@ import { untilAborted } from './support.ts'
 
 const UNCONFIRMED = expect.stringContaining('did not confirm its writes to maps')
 
-/** The first three decide the leases, so a cut between the last two delays only the map. */
 async function setUp({ hasCoordinator = false, latencyMs = 1 } = {}) {
   const network = new Deployment(1, latencyMs)
   onTestFinished(() => network[Symbol.asyncDispose]())

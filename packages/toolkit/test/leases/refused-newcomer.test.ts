@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { JoinClusterOptions, Lease } from '../../src/index.ts'
-import { Joining } from '../../src/node/lifecycle/joining.ts'
+import type { Lease } from '../../src/index.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { anHour, deploy, Runs, recoveriesOf, untilAborted, winners } from './support.ts'
+import { anHour, deploy, Runs, untilAborted, winners } from './support.ts'
 
 const OUTAGE_MS = 4_950
 
@@ -16,12 +15,12 @@ function reject(world: Deployment, all: readonly VirtualProcess[]) {
 }
 
 /** Starts a process whose list has itself, and a host on which no process runs. */
-async function startFirst(options: JoinClusterOptions = {}) {
+async function startFirst() {
   const { world, all } = await deploy(1)
   all[0].crash()
   const join = [`${all[0].machine.host}:7946`, '10.0.9.9:7946']
   const startedAt = world.now
-  const first = await world.join({ join, ...options }, { host: '10.0.9.9' })
+  const first = await world.join({ join }, { host: '10.0.9.9' })
   return { world, first, join, dead: all[0].machine.host, elapsedMs: () => world.now - startedAt }
 }
 
@@ -47,7 +46,6 @@ describe('a new process whose connections to the running processes are refused f
       await world.advance(10_000)
       expect(results).toEqual([false, true, undefined])
       expect([runs.started.length, runs.running.length]).toEqual([1, 1])
-      expect([...all, newcomer].flatMap(recoveriesOf)).toEqual([])
     },
   )
 
@@ -75,17 +73,6 @@ describe('a new process whose connections to the running processes are refused f
     await world.during(Promise.all(pair.map(({ started }) => started)))
     expect(await winners(pair, 'old')).toBe(0)
   })
-
-  it('does not win an existing claim by asking a coordinator that the running processes do not use', {
-    tags: 'slow',
-  }, async () => {
-    const { world, all } = await deploy(2)
-    expect(await winners(all, 'old')).toBe(1)
-    reject(world, all)
-    const { cluster } = await world.join({ coordinator: world.coordinator() })
-    expect(await cluster.claim('old', anHour)).toBe(false)
-    expect(cluster.stats().claims).toMatchObject({ lost: 1, undecided: 0 })
-  })
 })
 
 it.each([0, 7_000])(
@@ -99,6 +86,7 @@ it.each([0, 7_000])(
       all[0].cluster.lock('x', hold).catch(() => undefined)
     })
     all[0].machine.rejects = 'all'
+    world.defaultStore.cut([all[0].runtime])
     all[1].crash()
     const [{ cluster }] = [1, 2].map(() => world.start(options, { dnsLagMs }))
     await world.advance(1_000)
@@ -114,7 +102,7 @@ describe('the first process of a cluster, whose join list contains an address th
     expect(first.cluster.owner('key')?.name).toBe(first.name)
   })
 
-  it('starts deciding claims and locks after 6 s, and no call times out meanwhile', async () => {
+  it('decides claims and locks at once', async () => {
     const { first, elapsedMs } = await startFirst()
     const { cluster } = first
     const results = await Promise.all([
@@ -125,31 +113,14 @@ describe('the first process of a cluster, whose join list contains an address th
       new Promise((started) => cluster.singleton('z', () => started(true))),
     ])
     expect([results, first.warnings]).toEqual([[true, true, true, true, true], []])
-    expect(elapsedMs()).toBeGreaterThan(5_500)
-    expect(elapsedMs()).toBeLessThan(7_000)
+    expect(elapsedMs()).toBeLessThan(2_000)
   })
 
-  it("starts counting a lock's timeout only once it is able to grant locks", async () => {
-    const { first, elapsedMs } = await startFirst()
-    void first.cluster.lock('x', () => new Promise(() => undefined))
-    const late = first.cluster.lock('x', () => true, { timeoutMs: 2_000 })
-    await expect(late).rejects.toMatchObject({ code: 'ERR_TIMEOUT' })
-    expect(elapsedMs()).toBeGreaterThan(8_000)
-    expect(elapsedMs()).toBeLessThan(8_900)
-  })
-
-  it('decides claims as soon as a process starts at that address', async () => {
+  it('shares its claims with a process that starts at that address', async () => {
     const { world, first, join, dead, elapsedMs } = await startFirst()
     const second = await world.join({ join }, { host: dead })
     expect(await winners([first, second], 'job')).toBe(1)
     expect(elapsedMs()).toBeLessThan(2_000)
-  })
-
-  it('waits no longer than bootstrapTimeoutMs before it decides claims', async () => {
-    const { first, elapsedMs } = await startFirst({ bootstrapTimeoutMs: 1_000 })
-    expect(await first.cluster.claim('job', anHour)).toBe(true)
-    expect(elapsedMs()).toBeLessThan(2_000)
-    expect(first.warnings).toEqual([expect.stringContaining('goes on alone')])
   })
 
   it('decides claims at once if it has a coordinator that the application has used before', async () => {
@@ -159,9 +130,8 @@ describe('the first process of a cluster, whose join list contains an address th
     await world.advance(5_000)
     former.crash()
     const startedAt = world.now
-    const { cluster, node } = await world.join({ coordinator })
+    const { cluster } = await world.join({ coordinator })
     expect(await cluster.claim('job', anHour)).toBe(true)
     expect(world.now - startedAt).toBeLessThan(1_000)
-    expect(node.use(Joining).isUnsure).toBe(true)
   })
 })

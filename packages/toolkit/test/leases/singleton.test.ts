@@ -32,26 +32,23 @@ describe('a singleton', () => {
     ])
   })
 
-  it.each([
-    [2, 1],
-    [3, undefined],
-    [7, undefined],
-  ])(
-    'moves to the oldest process within 10 s after its holder loses power, in a cluster of %i (minimum: %s)',
+  it.each([2, 3, 7])(
+    'moves to the oldest process within 10 s after its holder loses power, in a cluster of %i',
     { tags: 'slow' },
-    async (count, minimum) => {
-      const { world, all, runs } = await running(count, minimum)
+    async (count) => {
+      const { world, all, runs } = await running(count)
       all[0].powerOff()
       await world.advance(10_000)
       expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
     },
   )
 
-  it('is aborted on the smaller side of a network split before the larger side starts it', {
+  it('is aborted on the side of a network split that has lost the store, before the other side starts it', {
     tags: 'slow',
   }, async () => {
-    const { world, all, runs } = await running(5, 3)
+    const { world, all, runs } = await running(5)
     world.partition([all[0], all[4]])
+    world.defaultStore.cut([all[0].runtime, all[4].runtime])
     await world.advance(15_000)
     expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
   })
@@ -69,22 +66,22 @@ describe('a singleton', () => {
     expect(newcomer.cluster.health().ready).toBe(true)
   })
 
-  it('runs on both sides of a network split with `minimum: 1`, and in only one process after the split heals', {
+  it('keeps running in one process during and after a network split', {
     tags: 'slow',
   }, async () => {
-    const { world, all, runs } = await running(3, 1)
+    const { world, all, runs } = await running(3)
     world.partition([all[0]])
     await world.advance(40_000)
-    expect(runs.running).toHaveLength(2)
+    expect(runs.running).toEqual([all[0].name])
     world.heal()
     await world.advance(40_000)
-    expect(runs.running).toHaveLength(1)
+    expect([runs.running, runs.started.length]).toEqual([[all[0].name], 1])
   })
 
   it('sees at once that its signal is aborted when it resumes after its event loop was blocked for longer than the lease', async () => {
     const { world, all, runs } = await running(1)
-    all[0].block(7_000)
-    await world.advance(6_900)
+    all[0].block(9_000)
+    await world.advance(8_900)
     expect(() => runs.started[0].lease.signal.throwIfAborted()).toThrow('aborted')
     await world.advance(2_000)
     expect([runs.running, runs.started.length]).toEqual([[all[0].name], 2])

@@ -72,31 +72,22 @@ describe('a process that has a coordinator but cannot reach the other members', 
     expect(recordOf(coordinator)?.isEstablished).toBe(false)
   })
 
-  it('waits for the other members before it decides a claim if a deploy is adding the coordinator, or is adding it again after a rollback', {
+  it('waits for the other members before it decides a claim if a deploy is adding the coordinator', {
     tags: 'slow',
   }, async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()
-    let [old] = all
-    for (const key of ['first', 'second']) {
-      expect(await winners([old], key)).toBe(1)
-      const met = await world.join({ coordinator })
-      const heal = world.partition([old, met])
-      const cutOff = await world.join({ coordinator })
-      world.after(10_000, heal)
-      expect(await winners([cutOff], key)).toBe(0)
-      expect([cutOff.cluster.stats().claims.lost, recordOf(coordinator)?.isEstablished]).toEqual([
-        1,
-        false,
-      ])
-      await old.stop()
-      await world.advance(10_000)
-      expect(recordOf(coordinator)?.isEstablished).toBe(true)
-      // A rollback switches it off.
-      old = await world.join()
-      await world.advance(1_000)
-      for (const each of [met, cutOff]) await each.stop()
-    }
+    const [old] = all
+    expect(await winners([old], 'report')).toBe(1)
+    const met = await world.join({ coordinator })
+    const heal = world.partition([old, met])
+    const cutOff = await world.join({ coordinator })
+    world.after(10_000, heal)
+    expect(await winners([cutOff], 'report')).toBe(0)
+    expect(recordOf(coordinator)?.isEstablished).toBe(false)
+    await old.stop()
+    await world.advance(10_000)
+    expect(recordOf(coordinator)?.isEstablished).toBe(true)
   })
 
   it('decides claims as soon as another process has marked the coordinator as the only lease store', async () => {
@@ -197,7 +188,7 @@ describe('processes with different coordinator stores', () => {
 // To the newcomer, the former store looks as if it were merely cut off from other users of that store.
 describe('when an earlier deploy removed the coordinator without recording that in the store, a new process that has a coordinator', () => {
   it.each([
-    ['waits for the peers if it uses an empty store', true, 0],
+    ['waits for the other process if it uses an empty store', true, 0],
     [
       'wins a claim a second time if it reuses the old store, which is a documented limitation',
       false,
@@ -209,11 +200,11 @@ describe('when an earlier deploy removed the coordinator without recording that 
     const user = await world.join({ coordinator: former })
     await world.advance(10_000)
     await user.stop()
-    const voter = await world.join()
-    expect(await winners([voter], 'report')).toBe(1)
-    world.after(3_000, world.partition([voter]))
+    const other = await world.join()
+    expect(await winners([other], 'report')).toBe(1)
+    world.after(3_000, world.partition([other]))
     const newcomer = await world.join({ coordinator: isEmpty ? world.coordinator() : former })
     expect(await winners([newcomer], 'report')).toBe(wins)
-    expect(newcomer.cluster.stats().claims.undecided).toBe(0)
+    expect(newcomer.cluster.stats().claims.undecided).toBe(1 - wins)
   })
 })

@@ -48,9 +48,6 @@ export async function winners(all: readonly VirtualProcess[], key: string, optio
 export const codesOf = ({ cluster }: VirtualProcess) =>
   cluster.health().reasons.map(({ code }) => code)
 
-export const recoveriesOf = ({ warnings }: VirtualProcess) =>
-  warnings.filter((text) => text.startsWith('A majority of the acceptors was lost'))
-
 export const untilAborted = ({ signal }: Lease) =>
   new Promise((resolve) => signal.addEventListener('abort', resolve))
 

@@ -4,12 +4,12 @@ import { sleep } from '../../src/common/timing.ts'
 import { anHour, deploy, deployWithCoordinator, forever } from '../leases/support.ts'
 import { defaults, stopWith } from './support.ts'
 
-const stores = { vote: deploy, coordinator: deployWithCoordinator }
+const stores = { 'default store': deploy, coordinator: deployWithCoordinator }
 const ways = Object.keys(stopWith)
 const codeOf = (call: Promise<unknown>) => call.catch(({ code }) => code)
 
 /** Starts a process that the test will stop, and one that stays. */
-async function start(store = 'vote', options = defaults) {
+async function start(store = 'default store', options = defaults) {
   const { world, coordinator, all } = await stores[store](2, options)
   const [worker, other] = all
   const errors: string[] = []
@@ -88,7 +88,7 @@ describe.each(Object.keys(stores))('with the %s, a worker', (store) => {
   })
 })
 
-it('a worker that takes turns with another leaves the lock free at the vote, whenever it stops', async () => {
+it('a worker that takes turns with another leaves the lock free, whenever it stops', async () => {
   for (let offsetMs = 0; offsetMs < 48; offsetMs += 3) {
     const { world, all } = await deploy(3, defaults, 1 + offsetMs)
     const [, rival, worker] = all
@@ -299,7 +299,7 @@ it('requests whose handlers take locks cannot prolong a shutdown', async () => {
 })
 
 it('a default shutdown names the lock whose work outlasts drainTimeoutMs', async () => {
-  const { world, cluster, warnings, stop } = await start('vote', { drainTimeoutMs: 1_000 })
+  const { world, cluster, warnings, stop } = await start('default store', { drainTimeoutMs: 1_000 })
   void cluster.lock('endless', forever)
   await world.advance(100)
   await stop('noCode')

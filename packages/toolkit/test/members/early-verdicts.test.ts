@@ -1,14 +1,7 @@
 // @module-tag simulation
 import { describe, expect, it, vi } from 'vitest'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import {
-  anHour,
-  deploy,
-  deployWithCoordinator,
-  Runs,
-  recoveriesOf,
-  winners,
-} from '../leases/support.ts'
+import { anHour, deploy, deployWithCoordinator, Runs, winners } from '../leases/support.ts'
 
 /** Simulates the failure of a proxy for both TCP and UDP. Returns a function that restores it. */
 function stopTunnel({ machine }: VirtualProcess) {
@@ -110,7 +103,7 @@ describe('a false failure report', () => {
       for (const { cluster } of all) expect(cluster.members).toHaveLength(size)
       await world.advance(14_000)
       expect(await Promise.all(jobs)).toEqual(jobs.map(() => 1))
-      expect([runs.overlaps, runs.running.length, all.flatMap(recoveriesOf)]).toEqual([0, 1, []])
+      expect([runs.overlaps, runs.running.length]).toEqual([0, 1])
     },
   )
 
@@ -142,17 +135,19 @@ describe('a false failure report', () => {
     await world.advance(15_000)
     expect(theirEvents).toEqual([])
     expect(await Promise.all(jobs)).toEqual(jobs.map(() => 1))
-    expect([runs.overlaps, runs.running.length, all.flatMap(recoveriesOf)]).toEqual([0, 1, []])
+    expect([runs.overlaps, runs.running.length]).toEqual([0, 1])
   })
 
   it('is not confirmed merely because time passes while the observing process is paused', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
+    const confirmed = vi.fn()
+    all[1].node.membership.staysFailed.add(confirmed)
     const restart = stopTunnel(all[0])
     await world.advance(1_000)
     all[1].pause(4_000)
     await world.advance(7_000)
-    expect(recoveriesOf(all[1])).toEqual([])
+    expect(confirmed).not.toHaveBeenCalled()
     restart()
   })
 

@@ -90,12 +90,12 @@ it('one slow listener call does not lengthen the time slice of later calls', asy
   expect(longestStallMs()).toBeLessThan(21)
 })
 
-describe.each(['the peers', 'a coordinator'])(
+describe.each(['the default store', 'a coordinator'])(
   'a lock holder that is flooded with messages (leases granted by %s)',
   (store) => {
     const start = async () => {
       const { world } = await deploy(0)
-      const options = store === 'the peers' ? {} : { coordinator: world.coordinator(6_000) }
+      const options = store === 'the default store' ? {} : { coordinator: world.coordinator(6_000) }
       const all = []
       while (all.length < 3) all.push(await world.join(options))
       await world.advance(2_000)
@@ -142,7 +142,7 @@ it.each([
   [1_500, 1_500],
   [2_000, 1_000],
 ])(
-  'a lock holder keeps its lease when it repeatedly blocks for %i ms, even if the acceptors are flooded with messages and repeatedly block for %i ms',
+  'a lock holder keeps its lease when it repeatedly blocks for %i ms, even if other processes are flooded with messages and repeatedly block for %i ms',
   async (ownMs, stepMs) => {
     const { world, all } = await deploy(4)
     const lease = await hold(world, all[2])

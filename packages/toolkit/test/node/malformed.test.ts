@@ -50,7 +50,7 @@ async function exercise({ cluster, node, name }) {
  */
 async function setUp(store) {
   const { world } = await deploy(0)
-  const options = store === 'the peers' ? {} : { coordinator: world.coordinator() }
+  const options = store === 'the default store' ? {} : { coordinator: world.coordinator() }
   const all = [await world.join(options), await world.join(options)]
   const samples = all.map(({ node: { requests } }) => {
     const byHandler = new Map()
@@ -85,7 +85,7 @@ function* damaged(value) {
   }
 }
 
-describe.each(['the peers', 'a coordinator'])('when leases are granted by %s,', (store) => {
+describe.each(['the default store', 'a coordinator'])('when leases are granted by %s,', (store) => {
   it('every internal handler counts and refuses a request of the wrong type', {
     tags: 'slow',
   }, async () => {

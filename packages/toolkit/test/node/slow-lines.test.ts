@@ -1,6 +1,5 @@
 // @module-tag simulation
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { Replication } from '../../src/leases/peers/machine/replication.ts'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { Deployment } from '../../src/testing/deployment.ts'
 
 /** 64 kbit/s, the slowest line that the manual allows. */
@@ -88,20 +87,6 @@ describe('on a line of 64 kbit/s', () => {
     const presence = (await join()).cluster.presence('p')
     await allowFor(250_000)
     expect(presence.list()).toHaveLength(400)
-  })
-
-  it('a newcomer copies each claim once', async () => {
-    const { world, first, join, throttle, allowFor } = await setUp(1)
-    const claim = ({ cluster }, key) => cluster.claim(`${key}`.padEnd(100), { ttlMs: 3_600_000 })
-    await world.during(Promise.all(Array.from({ length: 2_500 }, (_, key) => claim(first, key))))
-    const onPage = vi.spyOn(Replication.prototype, 'onPage')
-    onTestFinished(() => onPage.mockRestore())
-    throttle(2)
-    const newcomer = await join()
-    await allowFor(400_000)
-    expect(onPage.mock.calls.flatMap(([, { claims }]) => claims).length).toBe(2_500)
-    await world.during(first.stop())
-    expect(await world.during(claim(newcomer, 2_499))).toBe(false)
   })
 
   it('a reader gets a whole stream', async () => {

@@ -434,3 +434,28 @@ describe('the interface of an object', () => {
     expect(await rooms[1].get('b').list()).toEqual(['b'])
   })
 })
+
+describe('an object whose first host cannot get a lease', () => {
+  const ids = upTo(12).map(String)
+
+  async function homesWith(world, all) {
+    const [rooms] = all.map(({ cluster, name }) =>
+      cluster.objects('room', { open: () => ({ where: () => name }) }),
+    )
+    await world.advance(1_000)
+    return new Set(await Promise.all(ids.map((id) => rooms.get(id).where())))
+  }
+
+  it('opens at another host if that one is cut off from the store', async () => {
+    const { world, all } = await deploy(2)
+    world.defaultStore.cut([all[0].runtime])
+    expect(await homesWith(world, all)).toEqual(new Set([all[1].name]))
+  })
+
+  it('opens at another host if that one has another temporary folder', async () => {
+    const { world, all } = await deploy(1)
+    await all[0].cluster.lock('first', () => undefined)
+    world.defaultStore = world.coordinator()
+    expect(await homesWith(world, [await world.join(), ...all])).toEqual(new Set([all[0].name]))
+  })
+})

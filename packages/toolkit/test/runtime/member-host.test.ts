@@ -16,20 +16,20 @@ it('a member ignores a late heartbeat from its stalled main thread if it has alr
   await world.during(host.receive({ type: 'open', request: { ...request, settings: {} } }))
   await host.receive({ type: 'take-links', port: 9_000 })
   await world.advance(5_000)
-  await world.during(host.receive({ type: 'leave', bye: { instanceId: 'a', to: [] } }))
+  await world.during(host.receive({ type: 'leave' }))
   await expect(host.receive({ type: 'heartbeat' })).resolves.toBeUndefined()
 })
 
 // Node.js aborts the process if it ends a thread that is just receiving a UDP packet.
 it.each([
-  ['exits with unfinished work', { type: 'leave', bye: { to: [], isExiting: true } }],
+  ['exits with unfinished work', { type: 'leave', isExiting: true }],
   ['has no more time to leave', { type: 'give-up' }],
 ])('when a member %s, it closes its UDP socket but keeps its TCP port open', async (_how, last) => {
   const messages = []
   const host = new MemberHost((message) => messages.push(message), false)
   const request = { hosts: ['127.0.0.1'], port: 0, otherThan: [], label: 'exit', keys: [] }
   await host.receive({ type: 'open', request })
-  onTestFinished(() => host.receive({ type: 'leave', bye: { to: [] } }))
+  onTestFinished(() => host.receive({ type: 'leave' }))
   const { boundPort } = messages.find(({ type }) => type === 'opened')
   await host.receive(last)
   expect(messages.at(-1)).toEqual({ type: 'left' })
