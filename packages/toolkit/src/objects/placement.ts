@@ -109,7 +109,9 @@ export class Placement {
       const isOpening = holder.stage === 'opening' && hosts.includes(holder.member)
       attempts.problem = `It is still ${isOpening ? 'opening' : 'closing'} at ${holder.member}.`
       this.notifyIfLeaving(holder.member, object, attempts)
-      return isOpening && (await this.ask(holder.member, object, attempts, false))
+      // `open` may have failed there already, and the process then declines to try again.
+      const mayDecline = hosts.length > 1 && !attempts.declines.has(holder.member)
+      return isOpening && (await this.ask(holder.member, object, attempts, mayDecline))
     }
     if (entries.length > 0)
       attempts.problem = `It is at ${entries[0].member}, which does not answer.`
