@@ -46,7 +46,7 @@ describe('a later call of joinCluster', () => {
     [{ key: ['01'.repeat(32), key(2)] }, { HEARSAY_KEY: `${key(1)},${key(2)}` }],
     [{ join: ['127.0.0.2', '127.0.0.1'] }, { HEARSAY_JOIN: '127.0.0.1,127.0.0.2' }],
     [{ join: 'auto', signals: true, thread: true, insecure: false, meta: {} }, {}],
-    [{ leaseMs: 6_000, drainTimeoutMs: 25_000, bind: { host: '127.0.0.1' } }, {}],
+    [{ leaseMs: 8_000, drainTimeoutMs: 25_000, bind: { host: '127.0.0.1' } }, {}],
     [{ settings: { probeIntervalMs: 1_000, gossipVerifyIncoming: undefined } }, {}],
     [{ bind: { host: '0.0.0.0' } }, { HEARSAY_INSECURE: '1', HEARSAY_JOIN: '10.0.0.5' }],
     [{ insecure: true }, { HEARSAY_KEY: key(1) }],

@@ -7,6 +7,7 @@ describe('a process whose service mesh sidecar starts late', () => {
     const { world, all } = await deploy(2)
     await all[0].cluster.map('m').set('key', 1)
     expect(await all[0].cluster.claim('nightly', anHour)).toBe(true)
+    await world.advance(5_000)
     const pod = world.start(options)
     const machines = [...all, pod].map(({ machine }) => machine)
     const refuse = (what) => machines.map((machine) => (machine.rejects = what))

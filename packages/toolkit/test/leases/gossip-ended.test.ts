@@ -1,7 +1,7 @@
 // @module-tag simulation
 import { beforeEach, describe, expect, it, type MockInstance, vi } from 'vitest'
 import { VirtualRuntime } from '../../src/runtime/virtual/runtime.ts'
-import { anHour, codesOf, deploy, deployWithCoordinator, Runs, untilAborted } from './support.ts'
+import { anHour, codesOf, deploy, deployWithCoordinator, Runs } from './support.ts'
 
 let starts: MockInstance
 beforeEach(() => {
@@ -24,24 +24,25 @@ describe('a process whose gossip thread has ended', () => {
     expect(codesOf(all[0])).toEqual(['gossip-ended'])
   })
 
-  it('wins no claim on its own', async () => {
+  it('still wins claims at the default store', async () => {
     const { world, all } = await deploy(1)
     endGossip(all[0])
-    expect(await world.during(all[0].cluster.claim('job', anHour))).toBe(false)
+    expect(await world.during(all[0].cluster.claim('job', anHour))).toBe(true)
   })
 
-  it('does not pass a lock on to a call that was already waiting', async () => {
+  it('passes a lock on to a call that was already waiting', async () => {
     const { world, all } = await deploy(1)
     const next = vi.fn()
-    void Promise.allSettled([untilAborted, next].map((work) => all[0].cluster.lock('x', work)))
+    const first = () => world.advance(5_000)
+    void Promise.allSettled([first, next].map((work) => all[0].cluster.lock('x', work)))
     await world.advance(1_000)
     endGossip(all[0])
     await world.advance(30_000)
-    expect(next).not.toHaveBeenCalled()
+    expect(next).toHaveBeenCalledOnce()
   })
 
   it.each([1, 2, 3])(
-    'leaves its singleton and claims to the others, as the oldest of %i',
+    'keeps its singleton and lets the others win claims, as the oldest of %i',
     async (count) => {
       const { world, all } = await deploy(count)
       const runs = new Runs()
@@ -49,12 +50,9 @@ describe('a process whose gossip thread has ended', () => {
       await world.advance(3_000)
       endGossip(all[0])
       const newcomer = await world.join()
-      // One newcomer alone does not outnumber the address that gives no answer.
-      if (count === 1) await world.join()
       runs.add(newcomer)
       await world.advance(60_000)
-      expect(runs.running).toHaveLength(1)
-      expect(runs.running).not.toContain(all[0].name)
+      expect(runs.running).toEqual([all[0].name])
       expect(runs.overlaps).toBe(0)
       expect(await world.during(newcomer.cluster.claim('job', anHour))).toBe(true)
     },

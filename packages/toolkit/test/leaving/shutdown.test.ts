@@ -164,7 +164,7 @@ describe('the warning about losing the last copy of shared state', () => {
     async (count) => {
       const warnings = await warningsOf(await deploy(count, options), stopAll)
       expect(warnings).toContainEqual(expect.stringMatching(/last copy of .*the maps "carts"/))
-      expect(warnings).toContainEqual(expect.stringMatching(/last copy of .*the claims/))
+      expect(warnings).not.toContainEqual(expect.stringContaining('claims'))
     },
   )
 

@@ -48,17 +48,16 @@ describe('when a process crashes', () => {
     },
   )
 
-  it('a claim still takes 6 to 7 s to be decided, just as it would if the whole host had died', async () => {
+  it('a claim is decided at once', async () => {
     const { world, all } = await deploy(2)
     await winners(all, 'first')
     all[0].crash()
     const crashedAt = world.now
     expect(await all[1].cluster.claim('second', anHour)).toBe(true)
-    expect(world.now - crashedAt).toBeGreaterThan(6_000)
-    expect(world.now - crashedAt).toBeLessThan(7_000)
+    expect(world.now - crashedAt).toBeLessThan(100)
   })
 
-  it("a claim stops waiting once a new process has taken the crashed process's name", async () => {
+  it("a claim is decided while a new process takes the crashed process's name", async () => {
     const { world, all } = await deploy(2)
     const [{ name, machine }, survivor] = all
     await winners(all, 'first')
@@ -257,22 +256,19 @@ describe('an unconfirmed failure report about a process whose link is still open
 
   it('takes effect only once it is confirmed, if the link goes silent without closing', async () => {
     const { world, all } = await deploy(2)
-    await winners(all, 'first')
     const events = eventsOf([all[1]])
-    const accusedAt = world.now
     // Given more time, the accused process could refute the failure over a connection that it opens
     // itself.
     await accuse(world, all[0], all[1], 160)
     all[0].powerOff()
     await world.advance(5_000)
     expect(events).toEqual([])
-    expect(await all[1].cluster.claim('second', anHour)).toBe(true)
+    await world.advance(1_800)
     expect(events).toEqual([`fail ${all[0].name}`])
     expect(all[1].node.membership.receive).toHaveBeenCalledWith({
       type: 'stays-failed',
       name: all[0].name,
     })
-    expect(world.now - accusedAt).toBeLessThan(7_000)
   })
 })
 

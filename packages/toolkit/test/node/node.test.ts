@@ -22,8 +22,7 @@ describe('a process', () => {
     ])
     await world.during(cluster.ready({ members: 1, timeoutMs: 120_000 }))
     expect(world.now - since).toBeCloseTo(60_000, -3)
-    // The name that does not resolve may stand for a running cluster.
-    expect(await winners([lone], 'job')).toBe(0)
+    expect(await winners([lone], 'job')).toBe(1)
     expect(codesOf(lone)).toContain('bootstrap-timeout')
     expect(lone.warnings).toContainEqual(expect.stringContaining('alone'))
     world.dns.failure = undefined
