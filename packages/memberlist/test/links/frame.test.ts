@@ -13,7 +13,6 @@ const optional = fc.option(fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER - 1
 const instanceId = fc
   .uint8Array({ minLength: 8, maxLength: 8 })
   .map((each) => Buffer.from(each).toString('hex'))
-const data = fc.uint8Array({ maxLength: 300 })
 const announcement = fc.record({ topic: text, id: uint, have: optional, elapsedMs: uint })
 const frame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({

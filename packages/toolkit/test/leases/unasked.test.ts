@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { codesOf, deploy } from './support.ts'
 
-async function useOtherFeatures({ cluster, name }: VirtualProcess) {
+async function exerciseOtherFeatures({ cluster, name }: VirtualProcess) {
   cluster.handle('echo', (value) => value)
   cluster.presence('page').track(name, {})
   await cluster.topic('news').publish(name)
@@ -22,7 +22,7 @@ it.each([true, false])(
     world.defaultStore.disturb(({ kind }) => void kinds.add(kind))
     if (!hasStore) world.defaultStore = undefined
     const all = [await world.join(), await world.join(), await world.join()]
-    for (const each of all) await world.during(useOtherFeatures(each))
+    for (const each of all) await world.during(exerciseOtherFeatures(each))
     await all.shift().stop()
     await world.advance(70_000)
     // Unlike the default file, its stand-in has a list from which a leaving process withdraws.
