@@ -8,7 +8,6 @@ import { Fuzzer } from '../../packages/memberlist/test/wire/fuzz.ts'
 import { fuzzSamples } from '../../packages/memberlist/test/wire/fuzz-samples.ts'
 import { fuzzTarget } from '../../packages/memberlist/test/wire/fuzz-target.ts'
 import { serfTarget } from '../../packages/serf/test/samples.ts'
-import { lockFrameTarget } from '../../packages/toolkit/test/leases/lock-frame-target.ts'
 
 const { values } = parseArgs({
   options: {
@@ -33,7 +32,6 @@ while (performance.now() < end) {
       fuzzer.round() ??
       fuzzTarget(framingTarget, seed + rounds, 1) ??
       fuzzTarget(batchTarget, seed + rounds, 1) ??
-      fuzzTarget(lockFrameTarget, seed + rounds, 1) ??
       fuzzTarget(serfTarget, seed + rounds, 1)
     if (finding === undefined) continue
     const { bytes, ...rest } = finding

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Backend } from '../../../packages/toolkit/src/leases/holder/backend.ts'
 import { Holding } from '../../../packages/toolkit/src/leases/holder/holding.ts'
-import { StoreSwitch } from '../../../packages/toolkit/src/leases/switch/store-switch.ts'
+import { StoreAgreement } from '../../../packages/toolkit/src/leases/identity/store-agreement.ts'
 import { lockScenarios, searchLocks } from './coordinator-search.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
@@ -32,9 +32,9 @@ describe('the fault search finds a violation after removing the safeguard that',
       remove: () => vi.spyOn(Holding.prototype, 'extend').mockReturnValue(undefined),
     },
     {
-      name: 'the peers are asked too during the switch to a coordinator',
-      where: 'switching',
-      remove: () => vi.spyOn(StoreSwitch.prototype, 'asksPeers', 'get').mockReturnValue(false),
+      name: 'only the store that was in use first grants',
+      where: 'moving',
+      remove: () => vi.spyOn(StoreAgreement.prototype, 'check').mockReturnValue(undefined),
     },
   ])('$name', async ({ where, remove }) => {
     remove()

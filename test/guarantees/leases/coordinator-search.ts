@@ -1,5 +1,5 @@
-// The search of `search.ts` for locks on a coordinator. It runs whole members in virtual time, and tries
-// each fault at each statement of a lock.
+// A bounded search for faults of locks. It runs whole members in virtual time, and tries each fault at
+// each statement of a lock.
 import type { Lease } from '../../../packages/toolkit/src/index.ts'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
 import type {
@@ -8,17 +8,24 @@ import type {
   VirtualCoordinator,
 } from '../../../packages/toolkit/src/testing/virtual-coordinator.ts'
 import type { VirtualProcess } from '../../../packages/toolkit/src/testing/virtual-process.ts'
-import type { Choice, Result } from './search.ts'
 
 const LEASE_MS = 8_000
 const TICK_MS = 100
 /** The longest fault, a lease that nobody uses, and the polls of those who wait. */
 const FAULT_COSTS_MS = 12_000 + LEASE_MS + 5_000
 
+/** A fault at the statement with this number. */
+type Choice = readonly [step: number, fault: number]
+
+export interface Result {
+  readonly schedules: number
+  readonly counterexample: string | undefined
+}
+
 export interface LockScenario {
   readonly name: string
   /** In the order in which the processes start. `script` meets no other process. */
-  readonly processes: readonly ('coordinator' | 'peers' | 'script')[]
+  readonly processes: readonly ('coordinator' | 'default' | 'script')[]
   readonly calls: readonly (readonly [process: number, atMs: number, forMs: number])[]
   /** Trouble that every schedule of this scenario has. */
   readonly begin?: (run: LockRun) => void
@@ -62,13 +69,14 @@ export const lockScenarios: readonly LockScenario[] = [
     ],
   },
   {
-    name: 'a deploy is switching a coordinator on',
-    processes: ['peers', 'coordinator', 'coordinator'],
+    name: 'a deploy is moving from the default store to a coordinator',
+    processes: ['default', 'coordinator', 'coordinator'],
     calls: [
-      [1, 0, 1_000],
-      [0, 100, 1_000],
+      [0, 0, 1_000],
+      [1, 100, 1_000],
       [2, 200, 1_000],
     ],
+    begin: ({ processes: [old] }) => void old.runtime.clock.after(500, () => void old.stop()),
   },
 ]
 
@@ -92,8 +100,7 @@ export const lockFaults: readonly LockFault[] = [
   { name: 'stall of 9 s', caller: (_run, process) => process.block(9_000) },
   {
     name: 'outage of 12 s',
-    caller: ({ world, coordinator }, { runtime }) =>
-      world.after(12_000, coordinator.cut([runtime])),
+    caller: (run, process) => run.world.after(12_000, run.storeOf(process).cut([process.runtime])),
   },
 ]
 
@@ -101,6 +108,7 @@ export const lockFaults: readonly LockFault[] = [
 export class LockRun {
   readonly world = new Deployment(1)
   readonly coordinator: VirtualCoordinator = this.world.coordinator(LEASE_MS)
+  readonly defaultStore: VirtualCoordinator = this.world.coordinator(LEASE_MS)
   readonly processes: VirtualProcess[] = []
   readonly violations: string[] = []
   /** The number of statements at which a fault can be tried. */
@@ -120,13 +128,18 @@ export class LockRun {
   }
 
   async play(): Promise<this> {
-    const { world, coordinator, scenario, processes, open } = this
+    const { world, coordinator, defaultStore, scenario, processes, open } = this
+    world.defaultStore = defaultStore
     for (const kind of scenario.processes) {
-      const store = kind === 'peers' ? {} : { coordinator }
-      processes.push(await world.join({ ...store, ...(kind === 'script' && { join: [] }) }))
+      const store = kind === 'default' ? {} : { coordinator }
+      const process = await world.join({ ...store, ...(kind === 'script' && { join: [] }) })
+      processes.push(process)
+      // The default store is in use only from its first claim or lease on.
+      if (kind === 'default') await world.during(process.cluster.claim('job', { ttlMs: 1_000 }))
     }
     await world.advance(1_000)
-    coordinator.disturb((statement) => this.faultOf(statement))
+    for (const each of [coordinator, defaultStore])
+      each.disturb((statement) => this.faultOf(statement))
     scenario.begin?.(this)
     for (const [index, atMs, forMs] of scenario.calls) this.call(processes[index], atMs, forMs)
     const deadline = world.now + (this.choices.length + 1) * FAULT_COSTS_MS
@@ -138,6 +151,11 @@ export class LockRun {
     }
     await world[Symbol.asyncDispose]()
     return this
+  }
+
+  storeOf(process: VirtualProcess): VirtualCoordinator {
+    const kind = this.scenario.processes[this.processes.indexOf(process)]
+    return kind === 'default' ? this.defaultStore : this.coordinator
   }
 
   crash(process: VirtualProcess): void {
@@ -177,7 +195,9 @@ export class LockRun {
       this.holders.delete(lease)
     }
     const failed = (error: Error & { code?: string }): void => {
-      if (error.code !== 'ERR_LEASE_LOST') this.violations.push(`a call failed: ${error.message}`)
+      const hasLeft = error.code === 'ERR_CLOSED' && this.storeOf(process) === this.defaultStore
+      if (error.code !== 'ERR_LEASE_LOST' && !hasLeft)
+        this.violations.push(`a call failed: ${error.message}`)
     }
     this.open.add(call)
     runtime.clock.after(atMs, () => {
@@ -190,14 +210,13 @@ export class LockRun {
 
   /** A lease that the store would give away is a violation even if nobody asks for it just then. */
   private check(): void {
-    const { scenario, processes, coordinator, violations } = this
+    const { violations } = this
     const active = [...this.holders].filter(
       ([{ signal }, { runtime }]) => runtime.clock.isAwake && !signal.aborted,
     )
     if (active.length > 1) violations.push('both hold the lock')
     for (const [{ token }, process] of active) {
-      const usesPeers = scenario.processes[processes.indexOf(process)] === 'peers'
-      if (usesPeers || coordinator.isHeld(token)) continue
+      if (this.storeOf(process).isHeld(token)) continue
       violations.push(`${process.name} holds a lock that the coordinator has freed`)
     }
   }

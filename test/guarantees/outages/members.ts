@@ -37,10 +37,8 @@ function members(scene: Scene): Use {
   }
 }
 
-/** After a recovery from lost acceptors, the manual has `claims-incomplete` last for 30 s. */
-function health({ all, mayRecover }: Scene): Use {
-  const reasonsAt = ({ cluster }: Scene['victim']) =>
-    cluster.health().reasons.filter(({ code }) => !mayRecover || code !== 'claims-incomplete')
+function health({ all }: Scene): Use {
+  const reasonsAt = ({ cluster }: Scene['victim']) => cluster.health().reasons
   return { unsettled: () => differing(all, 'the reasons', reasonsAt, []) }
 }
 

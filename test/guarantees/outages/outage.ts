@@ -10,8 +10,6 @@ const RECOVERY_MS = 20_000
 /** A limiter rechecks its cached refusals for 10 s after a link has opened, which hides faults. */
 const SETTLED_MS = 12_000
 const STEP_MS = 500
-/** Without a coordinator or `minimum`, an outage of this length can lead to a recovery. */
-const LOST_MS = 5_000
 
 type TakeAway = (world: Deployment, victim: VirtualProcess, durationMs: number) => void
 
@@ -35,7 +33,7 @@ export const kinds = {
 
 /** The options of `joinCluster` that change a protocol. */
 export const setups = {
-  'the vote': () => ({}),
+  'the default store': () => ({}),
   'a coordinator': (world) => ({ coordinator: world.coordinator() }),
   minimum: (_world, size) => ({ minimum: Math.floor(size / 2) + 1 }),
   'thread: false': () => ({ thread: false }),
@@ -112,14 +110,12 @@ export async function runOutage(outage: Outage, uses: Uses): Promise<Outcome> {
   }
 
   await world.advance(SETTLED_MS)
-  const mayRecover = !('coordinator' in options || 'minimum' in options) && durationMs >= LOST_MS
   for (const [name, use] of Object.entries(uses)) {
     const scene = {
       world,
       all,
       victim,
       others,
-      mayRecover,
       stopsClock: kind === 'suspended',
       fail: (text: string) => fail(name, text),
     }

@@ -7,8 +7,6 @@ export interface Scene {
   readonly all: readonly VirtualProcess[]
   readonly victim: VirtualProcess
   readonly others: readonly VirtualProcess[]
-  /** Whether this outage can lead to a recovery from lost acceptors. */
-  readonly mayRecover: boolean
   /** Whether the victim's monotonic clock stands still during this outage. */
   readonly stopsClock: boolean
   readonly fail: (text: string) => void

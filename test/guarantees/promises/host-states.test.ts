@@ -40,7 +40,7 @@ const states: Record<string, HostState & { except?: Record<string, string> }> = 
   },
 }
 
-describe.each(STORES)('with %s as the store', (store) => {
+describe.each(STORES)('with %s', (store) => {
   describe.each(Object.entries(states))('while %s', (_title, state) => {
     const exceptions = Object.keys(state.except ?? {})
     const rows = Object.entries(promises).filter(

@@ -1,5 +1,6 @@
 // What the guides promise of claims, singletons, locks and objects. Every store has to keep all of it:
-// the peers, the test coordinator and each real engine. Time limits are checked in virtual time only.
+// the test coordinator, named or by default, and each real engine.
+// Time limits are checked in virtual time only.
 import { expect } from 'vitest'
 import { internalsOf } from '../../../packages/toolkit/src/adapters/support/internals.ts'
 import type { Cluster, JoinClusterOptions, Lease } from '../../../packages/toolkit/src/index.ts'

@@ -5,7 +5,7 @@ import type { Setting } from './promises.ts'
 
 const LINK_PORT = 8946
 
-export const STORES = ['the peers', 'the test coordinator']
+export const STORES = ['the default store', 'the test coordinator']
 
 /** What the host of a process is doing when a row of the table begins. */
 export interface HostState {
@@ -38,7 +38,7 @@ export function cutLinks({ machine }: VirtualProcess) {
 }
 
 export function settingIn(world: Deployment, store: string, state = idle): VirtualSetting {
-  const coordinator = store === 'the peers' ? undefined : world.coordinator()
+  const coordinator = store === 'the default store' ? undefined : world.coordinator()
   const processOf = (cluster: Cluster) => world.processes.find((each) => each.cluster === cluster)
   return {
     world,
@@ -56,9 +56,6 @@ export function settingIn(world: Deployment, store: string, state = idle): Virtu
     },
     sleep: (durationMs) => world.advance(durationMs),
     untilQueued: () => world.advance(500),
-    cutOff: (cluster) => {
-      const process = processOf(cluster)
-      return coordinator === undefined ? cutLinks(process) : coordinator.cut([process.runtime])
-    },
+    cutOff: (cluster) => (coordinator ?? world.defaultStore).cut([processOf(cluster).runtime]),
   }
 }

@@ -2,18 +2,18 @@
 import { Generator } from '@hearsay/virtual'
 import { afterEach, expect, it, vi } from 'vitest'
 import { excessesOfSeed, Tally } from './ceilings.ts'
-import { drawPlan } from './draw-plan.ts'
 import { EXCUSES } from './excuse-names.ts'
 import { Excuses } from './excuses.ts'
 import { Fleet } from './fleet.ts'
+import { plainPlan } from './plain-plan.ts'
 import { runSeed } from './run.ts'
 import usualExcuses from './usual-excuses.json' with { type: 'json' }
 
-const usual = { seeds: 2_000, excuses: { claimInSplit: { seeds: 100, peak: 20 } } }
+const usual = { seeds: 2_000, excuses: { holderPaused: { seeds: 100, peak: 20 } } }
 
 function tallyOf(seeds: number, users: number, against = usual): Tally {
   const tally = new Tally(seeds, against)
-  for (let seed = 0; seed < users; seed++) tally.add([['claimInSplit', 1]], 3)
+  for (let seed = 0; seed < users; seed++) tally.add([['holderPaused', 1]], 3)
   return tally
 }
 
@@ -29,7 +29,7 @@ it.each([
 ])(
   'a simulation of %i seeds fails if %i of them show a tolerated violation whose usual rate is one seed in twenty',
   (seeds, users) => {
-    expect(tallyOf(seeds, users).excessive).toEqual(['claimInSplit'])
+    expect(tallyOf(seeds, users).excessive).toEqual(['holderPaused'])
   },
 )
 
@@ -49,10 +49,10 @@ it.each([1, 60, 300, 2_000])(
 )
 
 it('a seed that simulates more processes may have more tolerated violations', () => {
-  expect(excessesOfSeed([['claimInSplit', 600]], 3, usual)).toEqual([])
-  expect(excessesOfSeed([['claimInSplit', 601]], 30, usual)).toEqual([])
-  expect(excessesOfSeed([['claimInSplit', 601]], 3, usual)).toEqual([
-    'claimInSplit is used 601 times, with a ceiling of 600',
+  expect(excessesOfSeed([['holderPaused', 600]], 3, usual)).toEqual([])
+  expect(excessesOfSeed([['holderPaused', 601]], 30, usual)).toEqual([])
+  expect(excessesOfSeed([['holderPaused', 601]], 3, usual)).toEqual([
+    'holderPaused is used 601 times, with a ceiling of 600',
   ])
 })
 
@@ -75,18 +75,13 @@ it('a simulation fails if a bug lets every process win every claim, even when ea
     vi.spyOn(replica.cluster, 'claim').mockResolvedValue(true)
     return replica
   })
-  vi.spyOn(Excuses.prototype, 'wereAllLost').mockReturnValue(true)
-  const plan = {
-    ...drawPlan(1),
-    ...{ size: 2, minimum: 1, hasCoordinator: false },
-    checkers: ['claimsOnce'],
-    episodes: [{ faults: [] }],
-  }
+  vi.spyOn(Excuses.prototype, 'forClaim').mockReturnValue('storesApart')
+  const plan = { ...plainPlan, size: 2, checkers: ['claimsOnce'] }
   const tally = new Tally(8, usual)
   for (let seed = 1; seed <= 8; seed++) {
     const { violations, excuses } = await runSeed(seed, plan)
     expect(violations).toEqual([])
     tally.add(excuses, plan.size)
   }
-  expect(tally.excessive).toEqual(['claimAfterTotalLoss'])
+  expect(tally.excessive).toEqual(['storesApart'])
 })

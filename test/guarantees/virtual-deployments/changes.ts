@@ -1,14 +1,15 @@
 import { LINK_PORT } from './faults.ts'
 import type { Fleet, Replica } from './fleet.ts'
+import { DEFAULT_LEASE_MS, type Store } from './plan.ts'
 
-/** After a crash or a power loss, a singleton has to move within this time. */
+/** After a crash or a power loss, a singleton with the default lease has to move within this time. */
 const FAILOVER_MS = 10_000
 /** After `process.exit()`, it has this long. */
 const EXIT_MS = 2_000
-/** An acceptor that no link reaches is replaced within this time. */
-const REPLACED_MS = 15_000
-/** After a crash and a restart, the processes that reach each other decide within this time. */
-const QUORUM_MS = 30_000
+/** A host is firewalled for this long before another process crashes. */
+const FIREWALLED_MS = 15_000
+/** After a crash, a process that is not firewalled decides a claim within this time. */
+const DECIDE_MS = 30_000
 
 /** What can happen to the processes of a deployment. Each leaves at least `minimum` running. */
 export const changes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
@@ -29,11 +30,12 @@ export const changes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> 
   'crash beside a firewalled host': crashBesideFirewall,
 }
 
-/** For the plans with a coordinator. The manual describes these deploys for adding and removing one. */
-export const coordinatorChanges: typeof changes = {
+/** For the plans of `draw-coordinator-plan.ts` and `variants.ts`. */
+export const storeChanges: typeof changes = {
   exit: exitAndRestart,
-  'switch on': (fleet) => switchStore(fleet, true),
-  'switch off': (fleet) => switchStore(fleet, false),
+  'move to a coordinator': (fleet) => move(fleet, 'named'),
+  'move to the default store': (fleet) => move(fleet, 'default'),
+  'move to the vote': (fleet) => move(fleet, 'vote'),
 }
 
 /** For the plans of `host-episodes.ts`. */
@@ -56,11 +58,17 @@ async function joinSlowly(fleet: Fleet): Promise<void> {
   await fleet.untilReady([newcomer])
 }
 
-function switchStore(fleet: Fleet, usesCoordinator: boolean): Promise<void> {
-  fleet.usesCoordinator = usesCoordinator
-  // A single process that stops first has nobody to give its claims to.
-  const isRolling = fleet.running.length > 1 && fleet.draws.chance(0.5)
-  return isRolling ? rollingDeploy(fleet) : surgeDeploy(fleet)
+/** Replaces every process with one that uses the store. Some deploys end by killing the last old one. */
+async function move(fleet: Fleet, store: Store): Promise<void> {
+  const { draws, plan, running } = fleet
+  fleet.store = store
+  if (draws.chance(0.7)) return await draws.pick([rollingDeploy, surgeDeploy])(fleet)
+  const [last, ...others] = inDeployOrder(fleet)
+  for (const old of others) await replace(fleet, old)
+  const isSurge = running.length < plan.most
+  if (isSurge) await fleet.untilReady([fleet.start()])
+  fleet.kill([last], 'crash')
+  if (!isSurge) await fleet.untilReady([fleet.start()])
 }
 
 export async function coldStart(fleet: Fleet): Promise<void> {
@@ -118,13 +126,9 @@ async function killAndRestart(fleet: Fleet, victims: readonly Replica[]): Promis
   const { draws, plan, episode } = fleet
   const how = draws.pick(['crash', 'crash', 'powerOff'] as const)
   fleet.kill(victims, how)
-  // By default, one of two cannot tell the death of the other's host from a split.
-  const waits =
-    how === 'powerOff' &&
-    fleet.running.some(({ keepsMajority, hasCoordinator }) => keepsMajority && !hasCoordinator)
-  const needed = waits ? 2 : plan.minimum
-  if (victims.length === 1 && episode.faults.length === 0 && fleet.running.length >= needed) {
-    fleet.emit('failover', victims, FAILOVER_MS + fleet.extraLeaseMs)
+  if (episode.faults.length === 0 && fleet.running.length >= plan.minimum) {
+    const longerMs = Math.max(0, fleet.longestLeaseMs - DEFAULT_LEASE_MS)
+    fleet.emit('failover', victims, FAILOVER_MS + longerMs)
   }
   await fleet.world.advance(draws.pick([300, 3_000, 12_000]))
   await fleet.untilReady(victims.map((each) => fleet.start(each)))
@@ -155,16 +159,15 @@ async function crashBesideFirewall(fleet: Fleet): Promise<void> {
   fleet.troubles.push({ kind: 'firewall', victims: [walled] })
   for (const ports of filters) ports.add(LINK_PORT)
   machine.forgetConnections()
-  await world.advance(REPLACED_MS + plan.dnsLagMs)
+  await world.advance(FIREWALLED_MS + plan.dnsLagMs)
   if (others.length >= Math.max(2, plan.minimum)) {
     const victim = draws.pick([others[0], draws.pick(others)])
     fleet.kill([victim], 'crash')
     await world.advance(draws.pick([300, 3_000]))
     fleet.start(victim)
     const caller = draws.pick(others.filter((each) => each !== victim))
-    // A recovery waits until the leases of the silent process have run out.
-    const withinMs = QUORUM_MS + plan.dnsLagMs + fleet.extraLeaseMs
-    if (episode.faults.length === 0) fleet.emit('quorum', caller, withinMs)
+    const withinMs = DECIDE_MS + plan.dnsLagMs
+    if (episode.faults.length === 0) fleet.emit('decides', caller, withinMs)
     await world.advance(withinMs)
   }
   for (const ports of filters) ports.clear()

@@ -1,4 +1,5 @@
 import type {
+  Disturbance,
   Statement,
   StatementFault,
 } from '../../../packages/toolkit/src/testing/virtual-coordinator.ts'
@@ -37,11 +38,11 @@ export const coordinatorFaults: Readonly<Record<string, Inject>> = {
 
 function disturb(share: number, draw: Draw): Inject {
   return (fleet) => {
-    const { draws, coordinator, replicas } = fleet
+    const { draws, replicas } = fleet
     const victims = fleet.drawVictims()
     const spared = fleet.running.filter((each) => !victims.includes(each))
     fleet.log('', `it hits ${ids(victims)}, and those that start`)
-    return coordinator.disturb((statement) => {
+    const disturbance: Disturbance = (statement) => {
       const caller = replicas.find(({ process }) => process.runtime === statement.runtime)
       if (caller === undefined || spared.includes(caller) || !draws.chance(share)) return undefined
       const fault = draw(fleet, statement)
@@ -51,7 +52,8 @@ function disturb(share: number, draw: Draw): Inject {
       const runsAt = fleet.now + (fault.delayMs === Infinity ? 0 : (fault.delayMs ?? 0))
       fleet.quietAt = Math.max(fleet.quietAt, runsAt + caller.leaseMs + 1_000)
       return fault
-    })
+    }
+    return fleet.atCoordinators((each) => each.disturb(disturbance))
   }
 }
 

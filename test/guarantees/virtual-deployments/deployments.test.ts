@@ -1,27 +1,19 @@
 // @module-tag slow
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../../packages/toolkit/src/common/timing.ts'
-import { Acceptor } from '../../../packages/toolkit/src/leases/peers/machine/acceptor.ts'
-import { LeaseClient } from '../../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
-import { Merging } from '../../../packages/toolkit/src/leases/peers/machine/merging.ts'
-import { Proposer } from '../../../packages/toolkit/src/leases/peers/machine/proposer.ts'
-import { RenewalVotes } from '../../../packages/toolkit/src/leases/peers/machine/renewal-votes.ts'
-import { Tokens } from '../../../packages/toolkit/src/leases/peers/machine/tokens.ts'
-import { PeerStore } from '../../../packages/toolkit/src/leases/peers/peer-store.ts'
-import { instanceOf } from '../../../packages/toolkit/src/leases/peers/protocol.ts'
+import { CheckedStore } from '../../../packages/toolkit/src/leases/identity/checked-store.ts'
+import { StoreAgreement } from '../../../packages/toolkit/src/leases/identity/store-agreement.ts'
+import { Voters } from '../../../packages/toolkit/src/leases/identity/voters.ts'
 import { InitialCopy } from '../../../packages/toolkit/src/node/initial-copy.ts'
-import { Joining } from '../../../packages/toolkit/src/node/lifecycle/joining.ts'
 import { Exits } from '../../../packages/toolkit/src/node/members/exits.ts'
 import { Membership } from '../../../packages/toolkit/src/node/members/membership.ts'
 import { SharedWrites } from '../../../packages/toolkit/src/node/shared-writes.ts'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
-import { checkers, leaseCheckers } from './checkers/all.ts'
-import { drawPlan } from './draw-plan.ts'
+import { checkers } from './checkers/all.ts'
 import { EXCUSES } from './excuse-names.ts'
 import { Fleet } from './fleet.ts'
 import keptPlans from './kept-plans.json' with { type: 'json' }
 import { plainPlan as plan } from './plain-plan.ts'
-import type { Plan } from './plan.ts'
 import { runSeed } from './run.ts'
 import usualExcuses from './usual-excuses.json' with { type: 'json' }
 
@@ -74,20 +66,18 @@ describe('randomly generated deployment simulations', () => {
       return process
     })
     const { violations } = await runSeed(1, plan)
-    const expected = Object.keys(checkers).filter(
-      (name) => !['failover', 'recovery'].includes(name),
-    )
+    const expected = Object.keys(checkers).filter((name) => name !== 'failover')
     expect(violations.map((text) => text.split(':')[0]).sort()).toEqual(expected.sort())
   })
 
   it('fail when a claim is slow although no fault was injected', async () => {
-    const { claim } = PeerStore.prototype
-    vi.spyOn(PeerStore.prototype, 'claim').mockImplementation(async function (...given) {
-      await sleep(this.node.clock, 2_500)
+    const { claim } = CheckedStore.prototype
+    vi.spyOn(CheckedStore.prototype, 'claim').mockImplementation(async function (...given) {
+      await sleep(this.clock, 2_200)
       return claim.apply(this, given)
     })
     const { violations } = await runSeed(1, { ...plan, checkers: ['waits'] })
-    expect(violations).toEqual([expect.stringMatching(/^waits: a claim at p\d took 25\d\d ms/)])
+    expect(violations).toEqual([expect.stringMatching(/^waits: a claim at p\d took 22\d\d ms/)])
   })
 
   it('fail when a process is treated as exited as soon as it announces its leave', async () => {
@@ -106,11 +96,23 @@ describe('randomly generated deployment simulations', () => {
     const episodes = Array(3).fill({ faults: ['gossip proxy restarts'] })
     const { violations } = await runSeed(1, {
       ...plan,
-      hasCoordinator: true,
+      store: 'named',
       checkers: ['lockedWrites'],
       episodes,
     })
     expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p\d reads/)])
+  })
+
+  it('fail when a process works under a lock before it has fetched the writes', async () => {
+    const episodes = [{ faults: ['one blocked thread'] }]
+    const passes = async (seed: number) =>
+      (await runSeed(seed, { ...plan, checkers: ['lockedWrites'], episodes })).violations.length ===
+      0
+    const fault = vi.spyOn(SharedWrites.prototype, 'catchUp').mockResolvedValue(undefined)
+    let seed = 1
+    while (seed <= 100 && (await passes(seed))) seed++
+    fault.mockRestore()
+    expect([seed <= 100, await passes(seed)]).toEqual([true, true])
   })
 
   it('fail when a new process takes a lock before it has copied the replicated maps', async () => {
@@ -119,29 +121,17 @@ describe('randomly generated deployment simulations', () => {
     expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p3 reads undefined/)])
   })
 
-  it('fail when the processes start a lease recovery although a majority of the acceptors was not lost', async () => {
-    vi.spyOn(Proposer.prototype, 'possibleFounders').mockReturnValue(['p9'])
-    const { violations } = await runSeed(1, { ...plan, checkers: ['recovery'] })
-    expect(violations).toEqual([expect.stringMatching(/^recovery: p\d recovers although/)])
-  })
-
-  it('fail when a recovery from lost acceptors forgets a claim that a surviving process knew about', async () => {
-    const { conclude } = Proposer.prototype
-    vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
-      const outcome = conclude.call(this, proposal)
-      const { log } = this.parts.replication
-      for (const [key, , holder] of log.after(0, 0).claims) {
-        const isOfLost = outcome.lost.some((id) => holder.startsWith(instanceOf(id)))
-        if (isOfLost) log.shardOf(key).delete(key)
-      }
-      return outcome
-    })
-    const episodes = [{ faults: [] }, { change: 'crash', faults: [] }, { faults: [] }]
-    const crash = { ...plan, size: 2, checkers: ['claimsOnce'], episodes }
-    const violations = []
-    for (let seed = 1; seed <= 10; seed++)
-      violations.push(...(await runSeed(seed, crash)).violations)
-    expect(violations).toContainEqual(expect.stringMatching(/^claimsOnce: job \d+ was won by/))
+  it.each([
+    ['another store', StoreAgreement, 'default', 'move to a coordinator'],
+    ['voters', Voters, 'vote', 'move to the default store'],
+  ])('fail when a new process grants beside %s', async (_name, guard, store, change) => {
+    vi.spyOn(guard.prototype, 'check').mockReturnValue(undefined)
+    const episodes = [{ change, faults: [] }]
+    const move = { ...plan, store, checkers: ['claimsOnce', 'singleton'], episodes }
+    expect((await runSeed(1, move)).violations.toSorted()).toEqual([
+      expect.stringMatching(/^claimsOnce: job \d+ was won by/),
+      expect.stringMatching(/^singleton: .* both hold/),
+    ])
   })
 
   it('fail when no other process takes over a singleton', async () => {
@@ -161,21 +151,10 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['singleton', 'locks', 'health'],
       episodes: [{ situation: 'holder leaves during a long job', faults: [] }],
     },
-    // The seed decides which of the two runs the singleton.
-    leaseLostByBusyOneOfTwo: {
-      seeds: 6,
-      needing: [1, 6],
+    storesApart: {
       size: 2,
-      leasesMs: [30_000],
-      checkers: ['singleton'],
-      episodes: [{ situation: 'one of two stops beside a busy holder', faults: [] }],
-    },
-    holderWakingAfterRecovery: {
-      size: 1,
-      hasMinimumOfOne: true,
-      leasesMs: [30_000],
-      checkers: ['singleton', 'recovery'],
-      episodes: [{ situation: 'holder blocks through a recovery', faults: [] }],
+      checkers: ['claimsOnce', 'singleton'],
+      episodes: [{ situation: 'a move begins behind a split', faults: [] }],
     },
     // About one seed in sixty does not need this excuse.
     lockHeldWhileFetching: {
@@ -218,16 +197,6 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['maps'],
       episodes: [{ situation: 'all holders stop without links', faults: [] }],
     },
-    sideMadeByNewcomers: {
-      most: 5,
-      checkers: ['claimsOnce', 'singleton'],
-      episodes: [{ situation: 'newcomers join the smaller side', faults: [] }],
-    },
-    splitLooksLikeCrashes: {
-      size: 2,
-      checkers: ['claimsOnce', 'singleton'],
-      episodes: [{ situation: 'a tunnel stays down', faults: [] }],
-    },
     limitOnWakingTogether: {
       size: 2,
       checkers: ['limiter', 'health'],
@@ -266,116 +235,4 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       expect(count).toBeLessThanOrEqual(needing[1])
     },
   )
-})
-
-describe('the seeds that CI runs detect a reintroduced bug in which', {
-  timeout: 600_000,
-}, () => {
-  /** Skipping seeds that lack the situation, and the other checkers, only saves time. */
-  async function finds(violation: RegExp, hasSituation: (plan: Plan) => boolean) {
-    for (let seed = 1; seed <= 300; seed++) {
-      const drawn = drawPlan(seed)
-      if (drawn.size > 7 || drawn.hasCoordinator || !hasSituation(drawn)) continue
-      const lean = { ...drawn, checkers: [...Object.keys(leaseCheckers), 'health'] }
-      if ((await runSeed(seed, lean)).violations.some((text) => violation.test(text))) return true
-    }
-    return false
-  }
-
-  const hasOnly = ({ episodes }: Plan, name: string) =>
-    episodes.some(({ change, faults }) => [change ?? [], faults].flat().join() === name)
-
-  it('a process that finds no peers assumes that it is the first', async () => {
-    vi.spyOn(Joining.prototype, 'hasEvidence').mockReturnValue(true)
-    vi.spyOn(Joining.prototype, 'isSure').mockReturnValue(true)
-    const isLate = ({ size, minimum, dnsLagMs }: Plan) =>
-      size === 3 && minimum === 1 && dnsLagMs > 5_000
-    expect(await finds(/^claimsOnce.*cold start/, isLate)).toBe(true)
-  })
-
-  it('a process that is too busy to use a granted lock keeps it', async () => {
-    vi.spyOn(LeaseClient.prototype, 'isTooBusy').mockReturnValue(false)
-    const isBusy = (drawn: Plan) => drawn.leasesMs[0] === 6_000 && hasOnly(drawn, 'long steps')
-    expect(await finds(/has waited \d+ ms for a free/, isBusy)).toBe(true)
-  })
-
-  it('the two sides of a partition do not compare their fencing tokens', async () => {
-    vi.spyOn(Tokens.prototype, 'addForeign').mockReturnValue(false)
-    const isSplit = (drawn: Plan) => drawn.hasMinimumOfOne === true && hasOnly(drawn, 'isolation')
-    expect(await finds(/holds the singleton with/, isSplit)).toBe(true)
-  })
-
-  it('a process stays unhealthy for a minute after a lease recovery', async () => {
-    const { conclude } = Proposer.prototype
-    vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
-      const outcome = conclude.call(this, proposal)
-      if (outcome.lost.length > 0) outcome.table.incompleteUntil += 30_000
-      return outcome
-    })
-    const isPair = (drawn: Plan) => drawn.size === 2 && hasOnly(drawn, 'crash')
-    expect(await finds(/for a minute/, isPair)).toBe(true)
-  })
-})
-
-describe('purpose-built test plans detect a reintroduced rare bug in which', {
-  timeout: 600_000,
-}, () => {
-  const oneByOne = (...names: string[]) => names.map((name) => ({ faults: [name] }))
-
-  it.each([
-    {
-      name: 'a doubtful acceptor confirms its own renewal',
-      mock: () => vi.spyOn(RenewalVotes.prototype, 'beyondDoubt').mockReturnValue(Infinity),
-      situation: {
-        size: 2,
-        leasesMs: [60_000],
-        checkers: ['locks'],
-        episodes: oneByOne('long steps'),
-      },
-      first: 7,
-    },
-    {
-      name: 'an acceptor stays doubtful',
-      mock: () => vi.spyOn(Acceptor.prototype, 'askAboutDoubt').mockReturnValue(undefined),
-      situation: { checkers: ['waits'], episodes: oneByOne('one blocked thread', 'long steps') },
-      first: 32,
-    },
-    {
-      name: 'a recovery waits for a firewalled process',
-      mock: () => vi.spyOn(Proposer.prototype, 'canDoWithout').mockReturnValue(false),
-      situation: {
-        checkers: ['waits'],
-        episodes: [{ change: 'crash beside a firewalled host', faults: [] }],
-      },
-      first: 1,
-    },
-    {
-      name: 'a side asks for claims before the new leader has its own',
-      mock: () => vi.spyOn(Merging.prototype, 'isMerged').mockReturnValue(true),
-      situation: {
-        size: 5,
-        most: 5,
-        hasMinimumOfOne: true,
-        roundTripMs: 10,
-        checkers: ['claimsOnce'],
-        episodes: oneByOne('isolation'),
-      },
-      first: 10,
-    },
-    {
-      name: 'a process works under a lock before it has fetched the writes',
-      mock: () => vi.spyOn(SharedWrites.prototype, 'catchUp').mockResolvedValue(undefined),
-      situation: { checkers: ['lockedWrites'], episodes: oneByOne('one blocked thread') },
-      first: 1,
-    },
-  ])('$name', async ({ mock, situation, first }) => {
-    const passes = async (seed: number) =>
-      (await runSeed(seed, { ...plan, ...situation })).violations.length === 0
-    const fault = mock()
-    // Beginning with a seed that has found it only saves time.
-    let seed = first
-    while (seed < first + 100 && (await passes(seed))) seed++
-    fault.mockRestore()
-    expect([seed < first + 100, await passes(seed)]).toEqual([true, true])
-  })
 })

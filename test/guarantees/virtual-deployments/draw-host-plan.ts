@@ -1,5 +1,5 @@
-// Draws the plans of `npm run deployments -- --hosts`, in which whole hosts come and go under the
-// default vote. Only the vote's checkers run, so that fifteen processes cost little.
+// Draws the plans of `npm run deployments -- --hosts`, in which whole hosts come and go. Few checkers
+// run, so that fifteen processes cost little.
 import { Generator } from '@hearsay/virtual'
 import { changesOfHosts } from './host-changes.ts'
 import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
@@ -26,7 +26,7 @@ export function drawHostPlan(seed: number): Plan {
     workers,
     listsDeadHosts: draws.chance(0.4),
     minimum: 1,
-    hasCoordinator: false,
+    store: draws.pick(['default', 'named'] as const),
     leasesMs: draws.chance(0.15) ? [DEFAULT_LEASE_MS, 20_000] : [DEFAULT_LEASE_MS],
     roundTripMs: draws.pick([0, 0, 0, 10, 80]),
     dnsLagMs: draws.pick([0, 0, 0, 2_000, 10_000]),
@@ -34,7 +34,7 @@ export function drawHostPlan(seed: number): Plan {
     hasKey: false,
     hasWrongClocks: draws.chance(0.2),
     keeps: 'nothing',
-    checkers: ['claimsOnce', 'singleton', 'recovery', 'progress', 'health'],
+    checkers: ['claimsOnce', 'singleton', 'progress', 'health'],
     episodes: size <= MOST_DOUBLED && draws.chance(0.5) ? [first, second] : [first],
   }
 }

@@ -3,9 +3,8 @@ import { changes } from './changes.ts'
 import { featureCheckers, leaseCheckers, liveCheckers } from './checkers/all.ts'
 import { faults } from './faults.ts'
 import { withHostEpisodes } from './host-episodes.ts'
-import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
+import { DEFAULT_LEASE_MS, type Episode, type Plan, SHORTEST_LEASE_MS } from './plan.ts'
 import { stalls } from './stalls.ts'
-import { withMinimumOfOne } from './variants.ts'
 import { withVerdictEpisode } from './verdict-episode.ts'
 import { withWorkerEpisode } from './worker-episode.ts'
 
@@ -13,11 +12,11 @@ import { withWorkerEpisode } from './worker-episode.ts'
 const LARGE_EVERY = 100
 const LARGE = 30
 
-const LEASES_MS = [[12_000], [30_000], [60_000], [DEFAULT_LEASE_MS, 20_000]]
+const LEASES_MS = [[SHORTEST_LEASE_MS], [30_000], [60_000], [DEFAULT_LEASE_MS, 20_000]]
 
 /**
  * Every tenth seed has one of these. Waits have a limit only while one thing goes wrong, and a mix of
- * faults seldom has that, or a side of a split that is larger than its acceptors.
+ * faults seldom has that.
  */
 const themes: readonly ((draws: Generator) => Partial<Plan>)[] = [
   (draws) => ({
@@ -37,14 +36,14 @@ function oneByOne(...names: string[]): Episode[] {
 }
 
 function withoutMinimum(size: number): Partial<Plan> {
-  return { size, most: size + 1, minimum: 1, hasCoordinator: false }
+  return { size, most: size + 1, minimum: 1 }
 }
 
 export function drawPlan(seed: number): Plan {
   const draws = new Generator(seed, 'plan')
-  const plan = withMinimumOfOne(seed, drawMix(seed, draws))
-  if (seed % 10 === 5) return withMinimumOfOne(seed, { ...plan, ...draws.pick(themes)(draws) })
-  const mixed = withWorkerEpisode(seed, withHostEpisodes(seed, plan, plan.hasCoordinator))
+  const plan = drawMix(seed, draws)
+  if (seed % 10 === 5) return { ...plan, ...draws.pick(themes)(draws) }
+  const mixed = withWorkerEpisode(seed, withHostEpisodes(seed, plan))
   return withVerdictEpisode(seed, mixed)
 }
 
@@ -53,11 +52,8 @@ function drawMix(seed: number, draws: Generator): Plan {
   const size = isLarge ? LARGE : draws.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 7])
   const hasMinimum = size > 1 && draws.chance(0.35)
   const most = size + (hasMinimum ? draws.whole(0, 1) : Math.min(size + 1, 3))
-  const hasCoordinator = draws.chance(0.15)
-  const possible = Object.keys(faults).filter(
-    (fault) => hasCoordinator || fault !== 'coordinator outage',
-  )
-  const drawFault = (): string => draws.pick(draws.chance(0.3) ? Object.keys(stalls) : possible)
+  const store = draws.chance(0.4) ? 'named' : 'default'
+  const drawFault = (): string => draws.pick(Object.keys(draws.chance(0.3) ? stalls : faults))
   const drawEpisode = (): Episode => {
     const count = draws.pick([0, 0, 1, 1, 1, 1, 2, 2, 3])
     const drawn = Array.from({ length: count }, drawFault)
@@ -69,8 +65,8 @@ function drawMix(seed: number, draws: Generator): Plan {
     size,
     most,
     minimum: hasMinimum ? Math.floor(most / 2) + 1 : 1,
-    hasCoordinator,
-    leasesMs: !hasCoordinator && draws.chance(0.3) ? draws.pick(LEASES_MS) : [DEFAULT_LEASE_MS],
+    store,
+    leasesMs: draws.chance(0.3) ? draws.pick(LEASES_MS) : [DEFAULT_LEASE_MS],
     roundTripMs: draws.pick([0, 0, 0, 0, 10, 80, 300]),
     dnsLagMs: draws.pick([0, 0, 0, 2_000, 10_000]),
     dnsOutageMs: draws.chance(0.06) ? draws.pick([5_000, 20_000, 70_000]) : 0,

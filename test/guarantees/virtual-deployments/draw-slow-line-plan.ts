@@ -1,13 +1,13 @@
 import { Generator } from '@hearsay/virtual'
 import { leaseCheckers } from './checkers/all.ts'
 import { drawPlan } from './draw-plan.ts'
-import type { Episode, Plan } from './plan.ts'
+import type { Episode, Plan, Store } from './plan.ts'
 
 /**
  * Draws a deployment in which bulk data fills slow lines. That counts as no fault, so a lease that
  * is lost meanwhile is a violation.
  */
-export function drawSlowLinePlan(seed: number, hasCoordinator = false): Plan {
+export function drawSlowLinePlan(seed: number, store: Store = 'default'): Plan {
   const draws = new Generator(seed, 'slow lines')
   const size = draws.pick([2, 2, 3, 3, 4])
   const later: Episode[] = [
@@ -20,7 +20,7 @@ export function drawSlowLinePlan(seed: number, hasCoordinator = false): Plan {
     size,
     most: size,
     minimum: 1,
-    hasCoordinator,
+    store,
     thread: true,
     roundTripMs: draws.pick([10, 80, 300]),
     dnsOutageMs: 0,

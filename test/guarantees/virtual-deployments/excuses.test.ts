@@ -1,93 +1,30 @@
 import { describe, expect, it } from 'vitest'
-import { isBusyOneOfTwo } from './checkers/holders.ts'
 import { excuseForVacancy } from './checkers/locks.ts'
 import { hasJustCopied } from './checkers/waits.ts'
 import { Excuses } from './excuses.ts'
-import { plainPlan } from './plain-plan.ts'
+import { Outage } from './outages.ts'
 
-describe('a second holder beside one that wakes from a block', () => {
-  function excuseOf({
-    minimum = 1,
-    coordinators = [false, false],
-    leaseMs = 30_000,
-    grantedAt = 0,
-    recoveredAt = 12_000,
-    nextGrantedAt = 13_000,
-    now = 21_000,
-  }) {
-    const excuses = new Excuses({
-      plan: { ...plainPlan, minimum },
-      now,
-      replicas: [],
-      on: () => undefined,
-    })
-    excuses.recoveries.push({ at: recoveredAt })
-    const stalls = [
-      { from: 1_000, until: 21_000 },
-      { from: 0, until: 0 },
-    ]
-    const [blocked, next] = stalls.map((stall, index) => ({
-      stall,
-      leaseMs,
-      hasCoordinator: coordinators[index],
-    }))
-    return excuses.forHolders(
-      { replica: blocked, grantedAt },
-      { replica: next, grantedAt: nextGrantedAt },
-    )
+describe('a second holder', () => {
+  function excuseOf({ stores = ['default', 'named'], isCut = true, cutUntil = 20_000 }) {
+    const replicas = stores.map((store, index) => ({ id: `p${index}`, store }))
+    const excuses = new Excuses({ replicas, on: () => undefined })
+    const outage = Object.assign(new Outage(0), { until: cutUntil })
+    if (isCut) outage.cut.add(...replicas)
+    excuses.outages.all.push(outage)
+    return excuses.forHolders(...replicas.map((replica) => ({ replica, grantedAt: 10_000 })))
   }
 
-  it('is excused if the vote has recovered during the block', () => {
-    expect(excuseOf({})).toBe('holderWakingAfterRecovery')
+  it('is excused if it uses another store, whose processes a cut has kept from the first holder', () => {
+    expect(excuseOf({})).toBe('storesApart')
   })
 
   it.for([
-    ['both use a coordinator', { coordinators: [true, true] }],
-    ['the blocked holder uses a coordinator', { coordinators: [true, false] }],
-    ['the second holder uses a coordinator', { coordinators: [false, true] }],
-    ['`minimum` is set', { minimum: 2 }],
-    ['the first lease has run out', { leaseMs: 12_000 }],
-    ['the first lease was granted after the block', { grantedAt: 21_000 }],
-    ['the recovery came less than 10 s into the block', { recoveredAt: 9_000 }],
-    [
-      'the recovery came after the block',
-      { recoveredAt: 21_500, nextGrantedAt: 22_000, now: 22_000 },
-    ],
-    ['the second lease was granted before the recovery', { nextGrantedAt: 11_000 }],
-    ['the first holder has been awake for 3 s', { now: 24_000 }],
+    ['both use the default store', { stores: ['default', 'default'] }],
+    ['both use the coordinator', { stores: ['named', 'named'] }],
+    ['the outage has cut no route between the stores', { isCut: false }],
+    ['the cut had ended before the grants', { cutUntil: 9_000 }],
   ])('is not excused if %s', ([, difference]) => {
     expect(excuseOf(difference)).toBeUndefined()
-  })
-})
-
-describe('a lease that a holder loses in long steps', () => {
-  function isExcused({
-    sizeBefore = 2,
-    hasCoordinator = false,
-    stepMs = 9_500,
-    isVictim = true,
-    state = 'left',
-    endedAt = 2_000,
-  }) {
-    const holder = { state: 'running', hasCoordinator }
-    const troubles = [{ victims: isVictim ? [holder] : [], stepMs }]
-    const replicas = [holder, { state, endedAt }]
-    return isBusyOneOfTwo({ convergedAt: 1_000, replicas, sizeBefore, troubles }, holder)
-  }
-
-  it('is excused if the only other process has stopped', () => {
-    expect(isExcused({})).toBe(true)
-  })
-
-  it.for([
-    ['there were three processes', { sizeBefore: 3 }],
-    ['the holder has a coordinator', { hasCoordinator: true }],
-    ['the steps take 3 s', { stepMs: 3_000 }],
-    ['another process takes the steps', { isVictim: false }],
-    ['the other process still runs', { state: 'running' }],
-    ['the other process stopped in an earlier episode', { endedAt: 500 }],
-  ])('is not excused if %s', ([, difference]) => {
-    expect(isExcused(difference)).toBe(false)
   })
 })
 

@@ -4,12 +4,11 @@ import { coordinatorFaults } from './coordinator-faults.ts'
 import { type Fleet, type Inject, ids, type Replica } from './fleet.ts'
 import { faultsOfHosts } from './host-changes.ts'
 import { oneSidedVerdict } from './one-sided-verdict.ts'
-import { lead } from './prices.ts'
 import { refusals, SHORT_OUTAGES_MS } from './refusals.ts'
 import { stalls } from './stalls.ts'
 
 export const LINK_PORT = 8946
-/** A singleton has to move to the larger side of a split within this time. */
+/** With `minimum`, a singleton has to move to the larger side of a split within this time. */
 const SPLIT_FAILOVER_MS = 15_000
 /** Faults with durations of their own, such as those that outlast a lease or gossip's memory. */
 const DURATIONS_MS: Readonly<Partial<Record<string, (fleet: Fleet) => number[]>>> = {
@@ -45,10 +44,7 @@ export const faults: Readonly<Record<string, Inject>> = {
   'outbound loss': (fleet, { process }) => fleet.cut((from) => from === process),
   'lossy network': ({ world }) => world.drop(() => true, 0.05),
   'forgotten connections': (_fleet, { process }) => void process.machine.forgetConnections(),
-  'reset connections': ({ now }, victim) => {
-    victim.resetAt = now
-    return void victim.process.machine.resetConnections()
-  },
+  'reset connections': (_fleet, { process }) => void process.machine.resetConnections(),
   'closed link ports': ({ running }) => {
     const machines = running.map(({ process }) => process.machine)
     for (const machine of machines) {
@@ -62,7 +58,8 @@ export const faults: Readonly<Record<string, Inject>> = {
   'coordinator outage': (fleet) => {
     const victims = fleet.drawVictims()
     fleet.log('', `cut off from the coordinator: ${ids(victims)}`)
-    return fleet.coordinator.cut(victims.map(({ process }) => process.runtime))
+    const runtimes = victims.map(({ process }) => process.runtime)
+    return fleet.atCoordinators((each) => each.cut(runtimes))
   },
   'DNS failure': ({ world: { dns }, draws }) => {
     dns.failure = draws.pick(['ENOTFOUND', 'ESERVFAIL', 'ETIMEOUT'] as const)
@@ -84,7 +81,7 @@ export const faults: Readonly<Record<string, Inject>> = {
 }
 
 /** For the deploys that change the store. Gossip and the coordinator still work. */
-const switchFaults: typeof faults = {
+const moveFaults: typeof faults = {
   'long cut of links': (fleet, victim) => {
     const { running, draws } = fleet
     // The youngest process is likely to run the singleton.
@@ -118,7 +115,7 @@ const allFaults = {
   ...faults,
   ...allStalls,
   ...coordinatorFaults,
-  ...switchFaults,
+  ...moveFaults,
   ...faultsOfHosts,
   ...harmless,
 }
@@ -143,15 +140,10 @@ function split(fleet: Fleet, victim: Replica, durationMs: number): Heal {
   const others = running.filter((each) => each !== victim)
   const side = [victim, ...draws.sample(others, draws.below(others.length))]
   fleet.log('', `cut off: ${ids(side)}`)
-  const rest = running.filter((each) => !side.includes(each))
-  const left = rest.length
-  const isMajority =
-    lead({ members: running, dropped: [] }, rest, side) > 0 &&
-    running.every(({ keepsMajority }) => keepsMajority)
-  const hasQuorum = plan.minimum > 1 ? left >= plan.minimum : isMajority && !fleet.usesCoordinator
+  const hasMinimum = plan.minimum > 1 && running.length - side.length >= plan.minimum
   const isOnlyFault = episode.change === undefined && episode.faults.length === 1
   const withinMs = SPLIT_FAILOVER_MS + fleet.extraLeaseMs
-  if (hasQuorum && isOnlyFault && durationMs > withinMs + 10 * plan.roundTripMs) {
+  if (hasMinimum && isOnlyFault && durationMs > withinMs + 10 * plan.roundTripMs) {
     fleet.emit('failover', side, withinMs)
   }
   // A process that starts during the split is on either side.

@@ -3,10 +3,8 @@
 import type { Heal } from '../../../packages/toolkit/src/testing/deployment.ts'
 import { type Fleet, type Inject, ids, isAlive, type Replica } from './fleet.ts'
 
-/** Some cuts outlast `bootstrapTimeoutMs`, and some a side's wait for its last resort. */
-const CUTS_MS = [25_000, 80_000, 150_000]
-/** The longest cut would cost too much time among more processes. */
-const MOST_IN_LONGEST_CUT = 9
+/** The longer cut outlasts `bootstrapTimeoutMs`. */
+const CUTS_MS = [25_000, 80_000]
 
 /** The processes of one host. */
 type Host = readonly Replica[]
@@ -41,10 +39,6 @@ function drawSome({ draws }: Fleet, hosts: readonly Host[]): Host[] {
   const half = length >> 1
   const count = Math.max(1, draws.pick([1, half, (length - 1) >> 1, draws.below(length)]))
   return draws.chance(0.4) ? hosts.slice(0, count) : draws.sample(hosts, count)
-}
-
-function drawCutMs({ draws, alive }: Fleet): number {
-  return draws.pick(alive.length > MOST_IN_LONGEST_CUT ? CUTS_MS.slice(0, -1) : CUTS_MS)
 }
 
 /** @param addresses those on the cut-off side. Hosts that are added later are cut off too. */
@@ -136,7 +130,7 @@ async function scaleOutDuringCut(fleet: Fleet): Promise<void> {
     if (draws.chance(0.8)) addresses.add(address)
     await fleet.startHost(draws.pick(fleet.plan.workers ?? [1]), address)
   }
-  await world.advance(drawCutMs(fleet))
+  await world.advance(draws.pick(CUTS_MS))
   heal()
 }
 
@@ -179,7 +173,7 @@ async function restartDuringCut(fleet: Fleet): Promise<void> {
     fleet.kill(host, 'crash')
     await fleet.startHost(host.length, host[0].host)
   }
-  await world.advance(drawCutMs(fleet))
+  await world.advance(draws.pick(CUTS_MS))
   heal()
 }
 
@@ -193,7 +187,7 @@ async function killWorkers(fleet: Fleet): Promise<void> {
   await world.advance(1_000)
 }
 
-/** The blocked processes may lose their seats, and have not got them back when the cut begins. */
+/** The cut begins just before the blocked processes wake. */
 async function splitAfterBlock(fleet: Fleet): Promise<void> {
   const { draws, world } = fleet
   const hosts = hostsOf(fleet)

@@ -6,10 +6,10 @@ import type { Episode, Plan } from './plan.ts'
  * false verdicts with live links, and holders that are still joining. In a mix of faults the checkers
  * would not ask for what the manual promises here.
  *
- * This applies on both stores. The false verdicts come from a proxy, which counts as no fault, so
+ * The false verdicts come from a proxy, which counts as no fault, so
  * every checker is as strict as in a calm cluster.
  */
-export function withHostEpisodes(seed: number, plan: Plan, hasCoordinator: boolean): Plan {
+export function withHostEpisodes(seed: number, plan: Plan): Plan {
   if (seed % 10 !== 7) return plan
   const draws = new Generator(seed, 'host episodes')
   const besideExit = draws.pick([[], [], ['lossy network'], ['reset connections'], ['cut pair']])
@@ -23,7 +23,6 @@ export function withHostEpisodes(seed: number, plan: Plan, hasCoordinator: boole
     ...plan,
     size,
     most: Math.max(size, plan.most),
-    hasCoordinator,
     checkers: [...new Set([...plan.checkers, 'lockedWrites'])],
     episodes: draws.sample(episodes, 2),
   }

@@ -1,10 +1,10 @@
 // Runs random deployments of the real toolkit in virtual time, and checks its promises.
 //   npm run deployments -- [--seeds 300] [--from 1] [--jobs 2]
 //   npm run deployments -- --with pause     only the seeds whose plan matches this pattern
-//   npm run deployments -- --coordinator    other plans: on a coordinator, with its faults
-//   npm run deployments -- --hosts          other plans: whole hosts come and go, under the default vote
+//   npm run deployments -- --coordinator    other plans: with faults of the store, and moves to another
+//   npm run deployments -- --hosts          other plans: whole hosts come and go
 //   npm run deployments -- --slow-lines     other plans: with bulk data on slow lines, on either store
-//   npm run deployments -- --last-release   the same plans, with the last release among the processes
+//   npm run deployments -- --last-release   with the last release: on one coordinator, or rolled from its vote
 //   npm run deployments -- --seed 17        replays one seed and prints its trace
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -45,7 +45,7 @@ const { values } = parseArgs({
 const otherPlans = {
   coordinator: drawCoordinatorPlan,
   hosts: drawHostPlan,
-  'slow-lines': (seed: number) => drawSlowLinePlan(seed, values.coordinator),
+  'slow-lines': (seed: number) => drawSlowLinePlan(seed, values.coordinator ? 'named' : 'default'),
 }
 const kinds = (['hosts', 'slow-lines', 'coordinator'] as const).filter(
   (name) => values[name] === true,
@@ -54,8 +54,8 @@ const kind = kinds.at(0)
 const draw = kind === undefined ? drawPlan : otherPlans[kind]
 const isMixed = values['last-release'] === true
 const planOf = (seed: number): Plan => (isMixed ? withLastRelease(seed, draw(seed)) : draw(seed))
-const store = kinds.find((each) => each !== 'slow-lines') ?? 'peers'
-const usual = usualExcuses[store]
+const sample = kinds.find((each) => each !== 'slow-lines') ?? 'plain'
+const usual = usualExcuses[sample]
 if (kind === 'hosts' && (kinds.length > 1 || isMixed)) {
   console.error('--hosts cannot be combined with --coordinator, --slow-lines or --last-release.')
   process.exit(2)
@@ -121,7 +121,7 @@ function judgeExcuses(reports: readonly Report[]): boolean {
     console.log(
       'To recalibrate, put this into test/guarantees/virtual-deployments/usual-excuses.json:',
     )
-    console.log(`"${store}": ${JSON.stringify(tally.usage)}`)
+    console.log(`"${sample}": ${JSON.stringify(tally.usage)}`)
   }
   for (const excuse of tally.excessive) {
     const users = reports.filter(({ excuses }) => excuses.some(([each]) => each === excuse))

@@ -10,15 +10,10 @@ export const STUCK_MS = 9_800
 const SPLIT_MS = 5_000
 
 class Pairs {
-  /** When each pair was first added. */
-  private readonly keys = new Map<string, number>()
+  private readonly keys = new Set<string>()
 
-  add(from: Replica, to: Replica, at = 0): void {
-    if (!this.has(from, to)) this.keys.set(`${from.id} ${to.id}`, at)
-  }
-
-  since(from: Replica, to: Replica): number {
-    return this.keys.get(`${from.id} ${to.id}`) ?? Infinity
+  add(from: Replica, to: Replica): void {
+    this.keys.add(`${from.id} ${to.id}`)
   }
 
   has(from: Replica, to: Replica): boolean {
@@ -42,16 +37,10 @@ export class Outage {
   readonly met = new Pairs()
   /** These were paused or suspended. */
   readonly stopped = new Set<Replica>()
-  /** Newcomers that reached no older process, when refusals had become a split of 5 s or more. */
-  readonly splitOff = new Set<Replica>()
   /** The processes that were alive when the sides had merged, or are alive now. */
   survivors: readonly Replica[] = []
   /** A cut has outlasted failure detection, or a newcomer's wait for the others. */
   isLongSplit = false
-  /** Connections were reset and refused for 5 s or more, or a newcomer met only refusals. */
-  looksLikeCrashes = false
-  /** These had joined when it began. */
-  joined: readonly Replica[] = []
 
   constructor(from: number) {
     this.from = from
@@ -84,22 +73,11 @@ export class Outages {
   private readonly fleet: Fleet
   /** For two processes that a cut separates, when the second began the stall that the first saw last. */
   private readonly hiddenSince = new Map<string, number>()
-  /** Only replacements run, and one has recovered before discovery showed it all the others. */
-  private areUnmet = false
   /** Since when the network has been cut, or has refused connections, without a break. */
   private brokenSince: number | undefined
 
   constructor(fleet: Fleet) {
     this.fleet = fleet
-    fleet.on('recovery', (by) => {
-      const { alive, replicas, convergedAt } = fleet
-      const former = replicas.filter(
-        (each) => each.startedAt < convergedAt && convergedAt <= each.endedAt,
-      )
-      if (former.some(({ state }) => state !== 'crashed')) return
-      this.areUnmet ||= convergedAt > 0 && alive.some((each) => !hasMet(by, each))
-      if (this.areUnmet) this.sample()
-    })
     fleet.on('started', (replica) => {
       // The processes that the new one meets may all have ended before the next regular sample.
       if (this.open !== undefined || fleet.alive.some(isRefusing)) this.sample()
@@ -134,7 +112,7 @@ export class Outages {
     this.hiddenSince.clear()
     if (this.open === undefined) return
     const isMerged = running.every((one) => alive.every((other) => isConnected(one, other)))
-    // Once all members are connected again, one of two holders gives way within a lease.
+    // In a move, a lease that was granted during the outage lasts beyond its end.
     this.open.until = isMerged ? Math.min(this.open.until, now + longestLeaseMs) : Infinity
     if (now > this.open.until) this.open = undefined
   }
@@ -142,43 +120,37 @@ export class Outages {
   /** Returns whether some process is out of another's reach now. */
   private sample(): boolean {
     const { alive, now, plan, cuts } = this.fleet
-    const areAllAlone = now >= BOOTSTRAP_MS && now < plan.dnsOutageMs && !plan.hasCoordinator
+    const areAllAlone = now >= BOOTSTRAP_MS && now < plan.dnsOutageMs && plan.store !== 'named'
     const stalled = alive.filter(({ stall }) => stall.until > now)
     const stopped = stalled.filter(({ stoppedUntil }) => stoppedUntil > now)
     const stuck = stalled.filter(({ stall }) => now + TICK_MS - stall.from >= STUCK_MS)
     // The sides of a split merge over links, so a process that has none remains a side.
     const walled = this.open?.isLongSplit ? alive.filter(isFirewalled) : []
-    this.areUnmet &&= alive.some((one) => alive.some((other) => !hasMet(one, other)))
-    const areApart = areAllAlone || this.areUnmet
     const refusing = alive.filter(isRefusing)
     this.brokenSince = cuts.size + refusing.length > 0 ? (this.brokenSince ?? now) : undefined
     const hidden = refusing.filter((one) => alive.some((other) => !hasMet(other, one)))
     const troubles = cuts.size + stopped.length + stuck.length + walled.length + hidden.length
-    if (!areApart && troubles === 0) return false
+    if (!areAllAlone && troubles === 0) return false
     const hasLasted = now + TICK_MS - (this.brokenSince ?? now) >= SPLIT_MS
     if (this.open === undefined) {
       this.open = new Outage(now - TICK_MS)
-      this.open.joined = alive.filter(({ process }) => process.node.phase !== 'joining')
       this.all.push(this.open)
     }
     const { open } = this
     open.until = Infinity
     open.survivors = alive
-    open.isLongSplit ||= areApart
-    open.looksLikeCrashes ||= hasLasted && refusing.some((each) => each.resetAt >= open.from)
+    open.isLongSplit ||= areAllAlone
     for (const each of stopped) open.stopped.add(each)
     for (const from of alive) {
       const reached = areAllAlone ? new Set([from]) : this.reachedBy(from, stopped)
       const isNew = [...reached].every(({ startedAt }) => startedAt >= open.from)
       if (hasLasted && isNew && hidden.some((each) => !reached.has(each) || each === from)) {
-        open.splitOff.add(from)
-        open.looksLikeCrashes = true
         open.isLongSplit = true
       }
       for (const to of alive) {
         open.met.add(from, to)
         const isWalled = from !== to && (walled.includes(from) || walled.includes(to))
-        if (!reached.has(to) || isWalled) open.cut.add(from, to, now)
+        if (!reached.has(to) || isWalled) open.cut.add(from, to)
         // A newcomer gets no event for a process that fails before the two have met.
         const hasFailed = (): boolean => alive.some((each) => open.lost.has(each, to))
         const hasWaited = !reached.has(to) && now - from.startedAt >= BOOTSTRAP_MS - TICK_MS
@@ -214,7 +186,7 @@ export class Outages {
     for (const from of reached) {
       if (from !== origin && stopped.includes(from)) continue
       for (const to of alive) {
-        const isUnmet = (this.areUnmet || isRefusing(to)) && !hasMet(from, to)
+        const isUnmet = isRefusing(to) && !hasMet(from, to)
         if (!isUnmet && !fleet.isCut(from, to) && !fleet.isCut(to, from)) reached.add(to)
       }
     }
@@ -237,7 +209,7 @@ export function isRefusing({ process }: Replica): boolean {
   return process.machine.rejects !== undefined
 }
 
-export function isFirewalled({ process }: Replica): boolean {
+function isFirewalled({ process }: Replica): boolean {
   return process.machine.filteredOutboundPorts.size > 0
 }
 

@@ -6,7 +6,7 @@ export const plainPlan: Plan = {
   size: 3,
   most: 3,
   minimum: 1,
-  hasCoordinator: false,
+  store: 'default',
   leasesMs: [DEFAULT_LEASE_MS],
   roundTripMs: 0,
   dnsLagMs: 0,

@@ -1,6 +1,13 @@
 import type { Cause } from '../../../packages/toolkit/src/node/lifecycle/phases.ts'
 
-export const DEFAULT_LEASE_MS = 6_000
+export const DEFAULT_LEASE_MS = 8_000
+export const SHORTEST_LEASE_MS = 6_000
+
+/**
+ * What decides a process's claims and leases: the stand-in for the default file, a coordinator that
+ * its options name, or the vote of the last release, which that process then runs.
+ */
+export type Store = 'default' | 'named' | 'vote'
 
 /** A change of the deployment and faults, which overlap. Afterwards the cluster must recover. */
 export interface Episode {
@@ -22,13 +29,12 @@ export interface Plan {
   readonly listsDeadHosts?: boolean
   /** The most processes that ever run at once. */
   readonly most: number
-  /** More than half of `most`, or 1, which leaves the option out unless `hasMinimumOfOne`. */
+  /** More than half of `most`, or 1, which leaves the option out. */
   readonly minimum: number
-  readonly hasMinimumOfOne?: true
-  /** Which processes run the last release: those of the cold start, the later ones, or some of both. */
+  /** Which processes run the last release on the named coordinator: those of the cold start, the later ones, or some of both. */
   readonly lastRelease?: 'first' | 'later' | 'every second'
-  /** Whether the first processes have one. An episode can switch it on or off. */
-  readonly hasCoordinator: boolean
+  /** The store of the first processes. An episode can move the cluster to another. */
+  readonly store: Store
   /** The processes take these values of `leaseMs` in turn. */
   readonly leasesMs: readonly number[]
   /** In addition to the millisecond of a LAN. */

@@ -1,6 +1,6 @@
 import type { Inject } from './fleet.ts'
 
-/** The manual promises "once" for an outage of under 5 s, so most of these stay below that. */
+/** Most of these outages end before a false verdict becomes final, after 5 s. */
 export const SHORT_OUTAGES_MS = [1_000, 3_400, 3_400, 8_000]
 
 /** Faults that make a living process look crashed. */
@@ -12,15 +12,13 @@ export const refusals: Readonly<Record<string, Inject>> = {
 }
 
 function rejecting(what: 'streams' | 'all', endsConnections: boolean): Inject {
-  return ({ cuts, now }, victim) => {
-    const { process } = victim
+  return ({ cuts }, { process }) => {
     const { machine } = process
     const route = (...ends: unknown[]): boolean => ends.includes(process)
     // Another of these faults is at work here.
     if (machine.rejects !== undefined) return undefined
     machine.rejects = what
     if (what === 'all') cuts.add(route)
-    if (endsConnections) victim.resetAt = now
     if (endsConnections) machine.resetConnections()
     return () => {
       machine.rejects = undefined

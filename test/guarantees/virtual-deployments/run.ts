@@ -1,6 +1,6 @@
 import { Generator } from '@hearsay/virtual'
 import type { Counts } from './ceilings.ts'
-import { changes, coldStart, coordinatorChanges, hostChanges } from './changes.ts'
+import { changes, coldStart, hostChanges, storeChanges } from './changes.ts'
 import { checkers } from './checkers/all.ts'
 import { bulk } from './checkers/bulk.ts'
 import type { Checker } from './checkers/checker.ts'
@@ -15,12 +15,12 @@ import { changesOfHosts } from './host-changes.ts'
 import { loadLastRelease, type Start } from './last-release.ts'
 import { TICK_MS } from './outages.ts'
 import type { Episode, Plan } from './plan.ts'
-import { PATIENCE_MS } from './prices.ts'
 import { situations } from './situations.ts'
+import { runsLastRelease } from './variants.ts'
 
 /** The load goes on for this long after an episode, while the cluster recovers. */
 const AFTERMATH_MS = 4_000
-/** With the default lease. After a heal, new leases wait for one, and a recovery for another. */
+/** How long the cluster has to recover, with the shortest lease. */
 const CONVERGE_MS = 100_000
 const CALM_MS = 15_000
 /** A run that takes longer waits for a call that never settles. */
@@ -35,7 +35,7 @@ const allCheckers: typeof checkers = {
   onDemandPresence: (context) => presence(context, true),
 }
 
-const allChanges = { ...changes, ...coordinatorChanges, ...hostChanges, ...changesOfHosts }
+const allChanges = { ...changes, ...storeChanges, ...hostChanges, ...changesOfHosts }
 
 export interface Outcome {
   /** The first violation that each checker found. */
@@ -46,7 +46,7 @@ export interface Outcome {
 
 /** Runs the deployment of one seed under load. The same seed gives the same trace. */
 export async function runSeed(seed: number, plan: Plan = drawPlan(seed)): Promise<Outcome> {
-  const startOld = plan.lastRelease && (await loadLastRelease())
+  const startOld = runsLastRelease(plan) ? await loadLastRelease() : undefined
   return await new Run(seed, plan, startOld).finish()
 }
 
@@ -97,7 +97,6 @@ class Run {
 
   private tick(): void {
     this.excuses.outages.tick()
-    this.excuses.sides.tick()
     for (const checker of this.checkers.values()) checker.tick?.()
     this.fleet.world.after(TICK_MS, () => this.tick())
   }
@@ -139,9 +138,7 @@ class Run {
     fleet.isUnderLoad = false
     fleet.emit('workers')
     await fleet.world.advance(Math.max(0, fleet.quietAt - fleet.now))
-    // In a plan without the checker of progress, nothing has waited for the vote's last resort yet.
-    const mayWait = fleet.running.some((each) => this.excuses.sides.priceAt(each) !== undefined)
-    const limitMs = CONVERGE_MS + 3 * fleet.extraLeaseMs + (mayWait ? PATIENCE_MS : 0)
+    const limitMs = CONVERGE_MS + 3 * fleet.extraLeaseMs
     const deadline = fleet.now + limitMs
     do await fleet.world.advance(1_000)
     while (this.unsettled().length > 0 && fleet.now < deadline)
@@ -160,7 +157,7 @@ class Run {
   }
 }
 
-function describe({ plan, episode, convergedAt, usesCoordinator }: Fleet): string {
+function describe({ plan, episode, convergedAt, store }: Fleet): string {
   const parts = [episode.change ?? [], episode.situation ?? [], episode.faults].flat()
   return [
     parts.join(' + ') || (convergedAt === 0 ? 'cold start' : 'calm'),
@@ -168,9 +165,9 @@ function describe({ plan, episode, convergedAt, usesCoordinator }: Fleet): strin
     ...(plan.size > (plan.workers?.length ?? Infinity)
       ? [`workers ${plan.workers?.join('+')}`]
       : []),
-    ...(plan.minimum > 1 || plan.hasMinimumOfOne ? [`minimum ${plan.minimum}`] : []),
+    ...(plan.minimum > 1 ? [`minimum ${plan.minimum}`] : []),
     ...(plan.lastRelease === undefined ? [] : [`last release ${plan.lastRelease}`]),
-    ...(usesCoordinator ? ['coordinator'] : []),
+    `store ${store}`,
     ...(plan.roundTripMs > 0 ? [`round trip ${plan.roundTripMs} ms`] : []),
     ...(plan.line === undefined ? [] : [`${plan.line.kbitPerPeer} kbit/s`]),
   ].join(', ')

@@ -3,20 +3,18 @@
 import { LINK_PORT } from './faults.ts'
 import type { Fleet, Replica } from './fleet.ts'
 import { TICK_MS } from './outages.ts'
-import { PATIENCE_MS } from './prices.ts'
 import { refusals } from './refusals.ts'
 import { stepTogether } from './stalls.ts'
 
 export const situations: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
-  'holder blocks through a recovery': blockThroughRecovery,
+  'holder blocks while the other host is replaced': blockThroughReplacement,
   'waiter misses writes in long steps': missWritesInSteps,
   'one side of a split ends': endSideOfSplit,
   'all holders stop without links': stopWithoutLinks,
   'newcomers join the smaller side': growSmallerSide,
   'a host returns to one of two': returnToOneOfTwo,
   'two of three hosts vanish': loseTwoHosts,
-  'a worker restarts after two big hosts vanish': restartAfterLoss,
-  'a worker restarts on the side with fewer acceptors': restartInSplit,
+  'a move begins behind a split': moveBehindSplit,
   'a tunnel stays down': dropTunnel,
   'lock call waits on a full line': askOnFullLine,
   'holder leaves during a long job': leaveDuringJob,
@@ -26,13 +24,13 @@ export const situations: Readonly<Record<string, (fleet: Fleet) => Promise<void>
 }
 
 /** The plan begins with one process, which therefore runs the singleton, and has a lease of 30 s. */
-async function blockThroughRecovery(fleet: Fleet): Promise<void> {
+async function blockThroughReplacement(fleet: Fleet): Promise<void> {
   const blockMs = 20_000
   const [holder] = fleet.running
-  const acceptor = fleet.start()
-  await fleet.untilReady([acceptor])
+  const other = fleet.start()
+  await fleet.untilReady([other])
   await fleet.world.advance(5_000)
-  fleet.kill([acceptor], 'powerOff')
+  fleet.kill([other], 'powerOff')
   fleet.start()
   await fleet.world.advance(2_000)
   fleet.troubles.push({ kind: 'block', victims: [holder] })
@@ -85,11 +83,11 @@ async function growSmallerSide(fleet: Fleet): Promise<void> {
   const heal = fleet.cut((from, to) => far.includes(from) !== far.includes(to))
   await fleet.world.advance(10_000)
   await fleet.untilReady([fleet.start(), fleet.start()])
-  await fleet.world.advance(PATIENCE_MS)
+  await fleet.world.advance(20_000)
   heal()
 }
 
-/** The plan has three processes. Two have gone on without the first, and one of those then dies. */
+/** The plan has three processes. One is cut off, and another dies shortly before the heal. */
 async function returnToOneOfTwo(fleet: Fleet): Promise<void> {
   const [away, dying] = fleet.running
   fleet.troubles.push({ kind: 'other', victims: [away] })
@@ -105,28 +103,16 @@ async function loseTwoHosts(fleet: Fleet): Promise<void> {
   await fleet.world.advance(1_000)
 }
 
-/** The plan has three hosts with one worker, and then two with two. */
-async function restartAfterLoss(fleet: Fleet): Promise<void> {
-  fleet.kill(fleet.running.slice(3), 'powerOff')
-  await restartOldest(fleet)
-}
-
-/** The plan has three hosts with one worker, and then two with two. */
-async function restartInSplit(fleet: Fleet): Promise<void> {
-  const victims = fleet.running.slice(3)
-  const far: unknown[] = victims.map(({ process }) => process)
-  fleet.troubles.push({ kind: 'other', victims })
-  const heal = fleet.cut((from, to) => far.includes(from) !== far.includes(to))
-  await restartOldest(fleet)
-  await fleet.world.advance(PATIENCE_MS + 10_000)
+/** The plan has two processes on the default store. The first on the coordinator reaches neither. */
+async function moveBehindSplit(fleet: Fleet): Promise<void> {
+  const old = fleet.running
+  fleet.store = 'named'
+  const newcomer = fleet.start()
+  fleet.troubles.push({ kind: 'other', victims: [newcomer] })
+  const heal = fleet.cut((...ends) => ends.includes(newcomer.process))
+  await fleet.world.advance(70_000)
+  await Promise.all(old.map((each) => fleet.stop(each)))
   heal()
-}
-
-async function restartOldest(fleet: Fleet): Promise<void> {
-  const [oldest] = fleet.running
-  await fleet.world.advance(10_000)
-  fleet.kill([oldest], 'crash')
-  await fleet.startHost(1, oldest.host)
 }
 
 /** The plan has two processes, which take each other for crashed. */
@@ -141,7 +127,7 @@ async function dropTunnel(fleet: Fleet): Promise<void> {
 
 /**
  * The plan has three processes, each on a line of 2,000 kbit/s for each peer. Two of them take turns
- * at filling their line, because the leader's own request does not travel.
+ * at filling their line, on which their place in the lock's queue travels.
  */
 async function askOnFullLine(fleet: Fleet): Promise<void> {
   const { world, running } = fleet

@@ -29,7 +29,7 @@ export const stalls: Readonly<Record<string, Inject>> = {
     const stepMs = fleet.draws.pick([100, 500, 1_000, 2_000, 2_400])
     return stepTogether(fleet, fleet.drawVictims(), stepMs, durationMs)
   },
-  // The oldest process leads, and the youngest runs the singleton.
+  // The youngest process is likely to run the singleton.
   'long steps': (fleet, victim, durationMs) => {
     const { draws, running } = fleet
     const one = draws.pick([victim, running[0], running[running.length - 1]])

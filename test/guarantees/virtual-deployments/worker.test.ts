@@ -14,7 +14,7 @@ afterEach(() => {
 describe('the checker of busy workers', () => {
   async function violationsOf(cause, change = 'one restart') {
     const episodes = [{ change, faults: [], workerStops: [cause] }]
-    const plan = { ...plainPlan, size: 2, hasCoordinator: true, checkers: ['worker'], episodes }
+    const plan = { ...plainPlan, size: 2, store: 'named', checkers: ['worker'], episodes }
     return (await runSeed(1, plan)).violations.join()
   }
 

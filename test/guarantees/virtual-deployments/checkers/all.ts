@@ -10,7 +10,6 @@ import { maps } from './maps.ts'
 import { objects } from './objects.ts'
 import { presence } from './presence.ts'
 import { progress } from './progress.ts'
-import { recovery } from './recovery.ts'
 import { requests } from './requests.ts'
 import { singleton } from './singleton.ts'
 import { streams } from './streams.ts'
@@ -27,7 +26,6 @@ export const leaseCheckers: Checkers = {
   failover,
   locks,
   waits,
-  recovery,
   progress,
 }
 

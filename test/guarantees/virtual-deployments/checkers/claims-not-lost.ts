@@ -10,8 +10,8 @@ const WARN_INTERVAL_MS = 10_000
 
 interface Call {
   readonly replica: Replica
-  /** A call gives up at its timeout or when its process leaves, and that is counted and logged. */
-  result?: 'won' | 'refused' | 'gave up'
+  /** A call gives up at its timeout, when its process leaves or in a move, and that is counted and logged. */
+  result?: 'won' | 'refused' | 'gave up' | 'barred'
 }
 
 /** Somebody wins each claim. If all give up, there is a warning: no job is skipped in silence. */
@@ -29,10 +29,12 @@ export function claimsNotLost(context: Context): Checker {
     jobs.set(job, [...(jobs.get(job) ?? []), call])
     const before = undecidedAt(replica)
     const hasWon = await replica.cluster.claim(`report ${job}`, { ttlMs: 3_600_000 })
-    const mayGiveUp = replica.state !== 'running' || fleet.now - askedAt >= TIMEOUT_MS
+    const mayGiveUp =
+      replica.state !== 'running' || fleet.isMoving || fleet.now - askedAt >= TIMEOUT_MS
     const silentMs = replica.process.runtime.clock.now() - (warnedAt.get(replica) ?? -Infinity)
     const hasGivenUp = mayGiveUp && silentMs <= WARN_INTERVAL_MS && undecidedAt(replica) > before
-    call.result = hasWon ? 'won' : hasGivenUp ? 'gave up' : 'refused'
+    const givenUp = fleet.isMoving ? 'barred' : 'gave up'
+    call.result = hasWon ? 'won' : hasGivenUp ? givenUp : 'refused'
   }
 
   const attach = (replica: Replica): void => {
@@ -45,7 +47,8 @@ export function claimsNotLost(context: Context): Checker {
 
   const countExcuse = (job: number, calls: readonly Call[]): void => {
     const results = calls.map(({ result }) => result)
-    if (results.includes('won')) return
+    // A move has a moment in which the old processes are leaving, and the new ones are still barred.
+    if (results.includes('won') || results.includes('barred')) return
     excuses.useOnce(results.includes('gave up') ? 'claimGivenUp' : 'claimOfCrashedCaller', job)
   }
 

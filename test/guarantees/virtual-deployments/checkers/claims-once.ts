@@ -1,42 +1,30 @@
-import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
-import type { Win } from '../excuses.ts'
-import { isReady, type Replica } from '../fleet.ts'
+import { areVoters, type Deed } from '../excuses.ts'
+import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
 const JOB_INTERVAL_MS = 2_000
 /** Longer than any run, so that no claim may be won again. */
 const TTL_MS = 3_600_000
-/** Without a fault, every acceptor has a claim after this time. */
-const SPREAD_MS = 5_000
 /** After a heal, a process repeats the latest jobs, as a queue does with its redeliveries. */
 const REDELIVERY = { count: 40, intervalMs: 25, latest: 10 }
 
 /** At most one call wins a claim, whether the others come at the same moment or much later. */
 export function claimsOnce(context: Context): Checker {
   const { fleet, excuses, draws, fail } = context
-  const wins = new Map<number, Win[]>()
+  const wins = new Map<number, Deed[]>()
   /** The jobs that only one process was given, during an outage. */
   const deliveries: number[] = []
-  let lookedAt = 0
 
-  const noteKnowers = (job: number, { doneAt, knownSince, holder }: Win): void => {
-    const { now, troubles, alive } = fleet
-    const hasSpread = troubles.length === 0 && now > doneAt + SPREAD_MS
-    for (const each of alive) {
-      if (knownSince.has(each) || each.state === 'starting') continue
-      const { log, acceptor } = machineOf(each)
-      const hasTo = hasSpread && acceptor.epoch !== undefined && now > each.startedAt + SPREAD_MS
-      // A leader that is cut off records its own call, which is no copy of the winner's claim.
-      const hasCopy = holder !== undefined && log.get(`job ${job}`)?.holder === holder
-      if (hasCopy || (hasTo && isReady(each))) knownSince.set(each, now)
-    }
+  /** A move loses the claims of the former store, but only once none of its processes runs. */
+  const isLostInMove = ({ replica: { store }, doneAt }: Deed, second: Deed): boolean => {
+    const former = fleet.replicas.filter((each) => each.store === store && each.startedAt <= doneAt)
+    return store !== second.replica.store && former.every(({ state }) => state !== 'running')
   }
 
-  const tick = (): void => {
-    if (fleet.now < lookedAt + 1_000 || fleet.plan.hasCoordinator) return
-    lookedAt = fleet.now
-    for (const [job, all] of wins) if (all.length === 1) noteKnowers(job, all[0])
-  }
+  const isAllowed = (first: Deed, second: Deed): boolean =>
+    areVoters(first.replica, second.replica) ||
+    isLostInMove(first, second) ||
+    excuses.use(excuses.forClaim(first, second))
 
   const redeliver = (replica: Replica, left: number): void => {
     if (left === 0 || deliveries.length === 0 || replica.state !== 'running') return
@@ -47,14 +35,10 @@ export function claimsOnce(context: Context): Checker {
   const claim = async (replica: Replica, job: number): Promise<void> => {
     const askedAt = fleet.now
     if (!(await replica.cluster.claim(`job ${job}`, { ttlMs: TTL_MS }))) return
-    const holder = machineOf(replica).log.get(`job ${job}`)?.holder
-    const isAtPeers = holder !== undefined
-    const knownSince = new Map([[replica, askedAt]])
-    const win = { replica, askedAt, doneAt: fleet.now, knownSince, isAtPeers, holder }
-    noteKnowers(job, win)
+    const win = { replica, askedAt, doneAt: fleet.now }
     fleet.log(replica.id, `wins job ${job} after ${Math.round(fleet.now - win.askedAt)} ms`)
     const earlier = wins.get(job) ?? []
-    const rival = earlier.find((first) => !excuses.use(excuses.forClaim(first, win)))
+    const rival = earlier.find((first) => !isAllowed(first, win))
     if (rival) fail(`job ${job} was won by ${rival.replica.id} and again by ${replica.id}`)
     wins.set(job, [...earlier, win])
   }
@@ -83,9 +67,5 @@ export function claimsOnce(context: Context): Checker {
       redeliver(replica, REDELIVERY.count)
     })
   })
-  return { attach, tick }
-}
-
-function machineOf({ process }: Replica): Leasing['driver']['machine'] {
-  return process.node.use(Leasing).driver.machine
+  return { attach }
 }

@@ -1,19 +1,14 @@
 import type { Lease } from '../../../../packages/toolkit/src/index.ts'
 import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
 import type { Excuse } from '../excuse-names.ts'
-import type { Tenure } from '../excuses.ts'
-import { type Fleet, isAlive, type Replica } from '../fleet.ts'
-import { DEFAULT_LEASE_MS } from '../plan.ts'
+import { areVoters, type Tenure } from '../excuses.ts'
+import { isAlive, type Replica } from '../fleet.ts'
 import type { Context } from './checker.ts'
 import { Tokens } from './tokens.ts'
 import { hasJustCopied, longestWaitMs } from './waits.ts'
 
-/** A holder keeps the default lease if its event loop runs this often. */
-const LONGEST_STEP_MS = 2_500
-/** After a longer step it counts as lost, however long its lease is. */
-const LOST_STEP_MS = 9_500
-/** With steps this short, a renewal is in time even if the acceptors take them too. */
-const LONGEST_COMMON_STEP_MS = 500
+/** A holder keeps its lease if no step blocks its event loop for a larger share of the lease. */
+const LONGEST_STEP_SHARE = 0.4
 /** Work takes this long to end after its process has begun to leave. */
 const WIND_DOWN_MS = 700
 /** `drainTimeoutMs` on the fastest clock. After that, a leaving process aborts its work. */
@@ -28,17 +23,6 @@ interface Holder extends Tenure {
   isEnding: boolean
   /** The holders that it is known to be allowed beside. */
   readonly excused: Set<Holder>
-}
-
-/** The known fault of docs/reference/vote.md. The episode's only trouble must be long steps. */
-export function isBusyOneOfTwo(fleet: Fleet, holder: Replica): boolean {
-  const { convergedAt, replicas, sizeBefore, troubles } = fleet
-  const [{ victims, stepMs = 0 }] = troubles
-  const hasOtherStopped = replicas.some(
-    (each) => each !== holder && !isAlive(each) && each.endedAt >= convergedAt,
-  )
-  const isBusy = victims.includes(holder) && stepMs > 3_000
-  return sizeBefore === 2 && !holder.hasCoordinator && isBusy && hasOtherStopped
 }
 
 /**
@@ -72,11 +56,6 @@ export class Holders {
         replica.stall.until <= now &&
         (!signal.aborted || (isEnding && troubles.length === 0)),
     )
-  }
-
-  /** Says which holder has a token that a fenced store would refuse. */
-  get outdated(): string | undefined {
-    return this.active.map((each) => this.tokens.outdated(each)).find(Boolean)
   }
 
   /** Holds the lease until the signal aborts or the time is over. Returns whether it was lost. */
@@ -118,10 +97,12 @@ export class Holders {
     const { fleet, excuses, fail } = this.context
     const { active } = this
     for (const [index, one] of active.entries()) {
-      if (one.replica.hasCoordinator && !one.isEnding && !fleet.coordinator.isHeld(one.token)) {
+      const coordinator = fleet.coordinators[one.replica.store]
+      if (!one.isEnding && coordinator?.isHeld(one.token) === false) {
         fail(`${one.replica.id} holds the ${this.name}, which the coordinator has freed`)
       }
       for (const other of active.slice(index + 1)) {
+        if (areVoters(one.replica, other.replica)) continue
         const excuse = excuses.forHolders(one, other)
         if (excuse === undefined) {
           fail(`${one.replica.id} and ${other.replica.id} both hold the ${this.name}`)
@@ -184,8 +165,7 @@ export class Holders {
 
   /** The excuse for a lost lease that needs no fault. */
   private excuseForLoss(replica: Replica): Excuse | undefined {
-    const { plan, episode, running, convergedAt, now } = this.context.fleet
-    if (convergedAt === 0) return 'leaseLostAtColdStart'
+    const { plan, episode, running, now } = this.context.fleet
     const mayLackMinimum = episode.change !== undefined || running.length <= plan.minimum
     if (plan.minimum > 1 && mayLackMinimum) return 'leaseLostBelowMinimum'
     return now >= replica.leavingSince + DRAIN_MS ? 'leaseLostAfterDrain' : undefined
@@ -196,19 +176,14 @@ export class Holders {
     const { troubles, onlyBlocked } = fleet
     if (excuses.use(this.excuseForLoss(replica))) return
     const lost = `${replica.id} lost the ${this.name}`
-    const [{ kind, victims, stepMs = Infinity } = { kind: 'none', victims: [] }] = troubles
+    const [{ kind, stepMs = Infinity } = { kind: 'none' }] = troubles
     if (kind === 'none') fail(`${lost} without any fault`)
+    else if (replica.store === 'vote') excuses.use('leaseLostInFault')
     else if (onlyBlocked !== undefined && onlyBlocked !== replica) {
       fail(`${lost} because ${onlyBlocked.id} is blocked`)
     } else if (troubles.length === 1 && kind === 'steps') {
-      const defaultMs = victims.length === 1 ? LONGEST_STEP_MS : LONGEST_COMMON_STEP_MS
-      const longestMs = Math.min((defaultMs * replica.leaseMs) / DEFAULT_LEASE_MS, LOST_STEP_MS)
-      if (stepMs > longestMs) excuses.use('leaseLostInFault')
-      else if (isBusyOneOfTwo(fleet, replica)) {
-        excuses.use('leaseLostByBusyOneOfTwo')
-        // The vote waits for the busy process too, so the next holder can come one step late.
-        this.heldAt = fleet.now + stepMs
-      } else fail(`${lost} in steps of ${stepMs} ms`)
+      if (stepMs > LONGEST_STEP_SHARE * replica.leaseMs) excuses.use('leaseLostInFault')
+      else fail(`${lost} in steps of ${stepMs} ms`)
     } else excuses.use('leaseLostInFault')
   }
 }

@@ -1,6 +1,6 @@
 import type { HearsayError, Lease, ObjectLife } from '../../../../packages/toolkit/src/index.ts'
 import type { Excuse } from '../excuse-names.ts'
-import type { Tenure } from '../excuses.ts'
+import { areVoters, type Tenure } from '../excuses.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
 
@@ -54,11 +54,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   const confirmed = new Map<number, { readonly key: string; readonly at: number }>()
   let count = 0
 
-  // While the store changes the peers have a say too, and they stop below the minimum.
-  const lacksPeers = (): boolean =>
-    fleet.episode.change?.startsWith('switch') === true && fleet.fewestReady < fleet.plan.minimum
-  const isGraceful = (): boolean =>
-    fleet.convergedAt > 0 && fleet.troubles.length === 0 && !lacksPeers()
+  const isGraceful = (): boolean => fleet.convergedAt > 0 && fleet.troubles.length === 0
   const pause = ({ process }: Replica, durationMs: number): Promise<void> =>
     new Promise((resolve) => process.runtime.clock.after(durationMs, resolve))
   const stubOf = ({ cluster }: Replica, type: string, id: string) =>
@@ -80,7 +76,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     )
     for (const [index, one] of active.entries()) {
       const other = active.slice(index + 1).find(({ key }) => key === one.key)
-      if (other === undefined) continue
+      if (other === undefined || areVoters(one.replica, other.replica)) continue
       const excuse = excuses.forHolders(one, other)
       if (excuse === undefined)
         fail(`${one.key} is open at ${one.replica.id} and ${other.replica.id}`)
@@ -171,20 +167,24 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     fleet.log(replica.id, `has closed ${key}`)
   }
 
+  /** A relay waits for an object that cannot open, and its own object may have to close meanwhile. */
+  const hasWaited = ({ code }: HearsayError, deed: Deed): boolean =>
+    code === 'ERR_TIMEOUT' || (code === 'ERR_ABORTED' && deed === 'relay')
+
   /** The errors that the manual allows without a fault. */
-  const isExpected = ({ code, cause }: HearsayError, { isFaulty }: Kind, deed: Deed): boolean => {
+  const isExpected = (error: HearsayError, { isFaulty }: Kind, deed: Deed): boolean => {
+    const { code, cause } = error
+    if (fleet.isMoving && hasWaited(error, deed)) return true
     const isBroken = (cause as { code?: string } | undefined)?.code === 'BROKEN'
     if (isFaulty === true) return isBroken || (deed === 'hang' && code === 'ERR_LEASE_LOST')
     if (deed === 'deaf poll') return code === 'ERR_ABORTED' || code === 'ERR_TIMEOUT'
     return deed === 'throw' && isBroken
   }
 
-  const excuseForError = ({ code }: HearsayError, deed: Deed): Excuse | undefined => {
+  const excuseForError = (error: HearsayError, deed: Deed): Excuse | undefined => {
     if (fleet.convergedAt === 0 || fleet.troubles.length > 0) return 'objectCallInFault'
-    // Below the minimum, and for a lease afterwards, no object opens. A relay waits for one, and
-    // its own object may have to close meanwhile.
-    const hasWaited = code === 'ERR_TIMEOUT' || (code === 'ERR_ABORTED' && deed === 'relay')
-    if (lacksPeers() || (hasWaited && fleet.fewestReady < fleet.plan.minimum))
+    // Below the minimum, and for a lease afterwards, no object opens.
+    if (hasWaited(error, deed) && fleet.fewestReady < fleet.plan.minimum)
       return 'objectBelowMinimum'
     return undefined
   }

@@ -6,7 +6,7 @@ import { Holders } from './holders.ts'
 const NAME = 'outbox'
 
 /**
- * A singleton never runs twice at once, and runs once, with the highest token, in a cluster that has
+ * A singleton never runs twice at once, and runs once in a cluster that has
  * recovered. An abort that the application did not ask for is logged.
  */
 export function singleton(context: Context): Checker {
@@ -32,7 +32,7 @@ export function singleton(context: Context): Checker {
     },
     unsettled: () => {
       const { length } = holders.active
-      return length === 1 ? holders.outdated : `the singleton runs ${length} times`
+      return length === 1 ? undefined : `the singleton runs ${length} times`
     },
   }
 }

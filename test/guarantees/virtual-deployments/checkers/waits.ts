@@ -3,7 +3,7 @@ import { allowing, type Checker, type Context } from './checker.ts'
 
 /** One blocked process holds up the others for 10 s, and for the time until they hear of it. */
 const BLOCKED_MS = 11_000
-/** Without any fault, a call may have to wait for the acceptors to change. */
+/** Without any fault, a call may have to wait for its process to compare stores with another. */
 const CALM_MS = 2_000
 const ROUND_TRIPS = 10
 /** The first process waits this long if stale DNS lists addresses that refuse. */
@@ -18,10 +18,10 @@ const AFTER_COPY_MS = 5_000
 export function longestWaitMs(fleet: Fleet, caller: Replica): number {
   const { troubles, plan, episode, running, sizeBefore } = fleet
   const travelMs = ROUND_TRIPS * plan.roundTripMs
-  if (episode.change !== undefined && plan.minimum > 1) return Infinity
+  if (fleet.isMoving || (episode.change !== undefined && plan.minimum > 1)) return Infinity
   if (troubles.length === 0) {
     if (episode.change === 'rolling deploy' && sizeBefore === 1) return Infinity
-    const isFirst = episode.change === 'one restart' && sizeBefore === 1 && !plan.hasCoordinator
+    const isFirst = episode.change === 'one restart' && sizeBefore === 1 && fleet.store !== 'named'
     // At a new address, the first process waits until DNS lists it.
     const staleMs = Math.max(REFUSED_MS, plan.dnsLagMs + LOOKUP_MS)
     return CALM_MS + travelMs + (isFirst && plan.dnsLagMs > 0 ? staleMs : 0)
@@ -52,7 +52,7 @@ export function waits(context: Context): Checker {
     await (isClaim ? cluster.claim(name, { ttlMs: 100_000 }) : cluster.lock(name, () => undefined))
     const copiedAt = isClaim ? askedAt : (fleet.bulk.copyingAt.get(id) ?? askedAt)
     const tookMs = Math.round(fleet.now - Math.max(askedAt, copiedAt))
-    if (replica.state !== 'running' || troubles !== fleet.troubles) return
+    if (replica.state !== 'running' || troubles !== fleet.troubles || fleet.isMoving) return
     const waitedMs = tookMs - ROUND_TRIPS * fleet.plan.roundTripMs
     if (tookMs > longestWaitMs(fleet, replica)) {
       if (!isClaim && hasJustCopied(fleet, replica)) excuses.useOnce('lockSlowAfterCopy', id)
@@ -62,14 +62,14 @@ export function waits(context: Context): Checker {
   }
 
   const failed = allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED')
-  fleet.on('quorum', (caller, withinMs) => {
+  fleet.on('decides', (caller, withinMs) => {
     const options = { ttlMs: 100_000, timeoutMs: withinMs }
     caller.cluster.claim(`free ${++count}`, options).then((isWon) => {
       if (!isWon) fail(`${caller.id} could not decide a claim within ${withinMs} ms`)
     }, failed)
   })
 
-  /** After a heal or a recovery, new locks may wait for one lease. */
+  /** After a move, new locks may wait for one lease. */
   const probe = async (): Promise<void> => {
     const limitMs = fleet.longestLeaseMs + CALM_MS + ROUND_TRIPS * fleet.plan.roundTripMs
     const locks = fleet.running.map(({ cluster }) =>

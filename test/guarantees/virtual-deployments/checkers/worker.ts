@@ -108,12 +108,11 @@ class Worker {
     if (tookMs > limitMs) this.fail(`took ${tookMs} ms to stop`)
     // A request that is still on its way may take a lease after the process has ended.
     fleet.world.after(fleet.plan.roundTripMs + 1, () => {
-      const names = fleet.coordinator.leasesOf(this.replica.process.node.instanceId)
+      const { store, process } = this.replica
+      const names = fleet.coordinators[store]?.leasesOf(process.node.instanceId) ?? []
       for (const name of names) this.fail(`has left the lock "${name}" taken at the coordinator`)
     })
-    // After a switch to the coordinator, newcomers also ask the peers while they copy old claims.
-    // That can delay even a free lock, so only the coordinator's records are evidence then.
-    if (successor === undefined || (fleet.usesCoordinator && !fleet.plan.hasCoordinator)) return
+    if (successor === undefined) return
     for (const name of this.ownLocks) this.checkFree(name, successor)
     this.checkFree(SHARED_LOCK, successor)
   }
