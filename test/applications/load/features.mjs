@@ -7,6 +7,7 @@
 //   isAwaited false if hearsay does not wait for the promise of `work`
 //   isBatched one call of `work` stands for many uses
 //   isOrdered its uses are served in order, so a hot name delays a quiet one
+//   isUnpooled each use is a statement of its own, so a database's connections would limit the rate
 //   sizes     what users can make large: each gives the options of one use
 //   capacity  for the overload, where 10 ms of `work` do not set it
 //   refusals  the codes with which the manual lets it refuse
@@ -122,6 +123,7 @@ export const features = {
       const isWon = await cluster.claim(isHot ? name : unique(key), { ttlMs: 10_000, timeoutMs })
       return isWon ? void work() : fail('false')
     },
+    isUnpooled: true,
     // A process decides 256 at a time, so the round trip sets the capacity.
     capacity: { latencyMs: 150, perSecond: 500, workMs: 0 },
     sizes: { name: longName },

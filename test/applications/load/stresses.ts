@@ -1,6 +1,8 @@
 // The stresses of the load matrix that run in virtual time. Each rejects if its rule does not hold.
 import { expect, onTestFinished } from 'vitest'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
+import { MemoryStore } from '../../../packages/toolkit/src/testing/memory-store.ts'
+import { VirtualPool } from '../../../packages/toolkit/src/testing/virtual-pool.ts'
 import { keepBusy, watchStalls } from '../../../packages/toolkit/test/support/steps.ts'
 import { closeHosts } from './adapters.mjs'
 import { fillShares, liveBytesNow } from './heap.mjs'
@@ -8,9 +10,20 @@ import { fillShares, liveBytesNow } from './heap.mjs'
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 const never = () => new Promise(() => undefined)
 
+/** A spy would keep the arguments of its calls, which the tests of the heap would count. */
+function replace(prototype, name, method) {
+  const original = prototype[name]
+  prototype[name] = method
+  onTestFinished(() => {
+    prototype[name] = original
+  })
+}
+
 /** Three processes: the oldest stands by, one serves and one calls. */
 async function start(feature, { latencyMs = 0, heapBytes = 2 ** 32 } = {}) {
   await feature.load?.()
+  // The simulated coordinator has a database's few connections, but the default file needs none.
+  if (feature.isUnpooled) replace(VirtualPool.prototype, 'run', (send) => send())
   const world = new Deployment(1, latencyMs)
   const all = []
   onTestFinished(async () => {
@@ -143,6 +156,8 @@ export async function overload(feature) {
 /** While the callbacks hang, the count is within a factor of two of what the heap shows. */
 export async function size(feature, optionsOf) {
   const { world, all, serve, use, errors } = await start(feature)
+  // A real store keeps its claims outside the heap. Every claim here has a new key.
+  replace(MemoryStore.prototype, 'claim', () => true)
   const { readers = 1, ...first } = optionsOf(0)
   const count = JSON.stringify(first).length > 1_000 ? 200 : 1_500
   const measure = async (uses) => {
