@@ -19,6 +19,4 @@ export class BulkWaits {
    * joins, and later those that were written under a lock and have reached a third process.
    */
   readonly copyingAt = new Map<string, number>()
-  /** When each process last lacked keys while it was joining. */
-  readonly firstCopyAt = new Map<string, number>()
 }

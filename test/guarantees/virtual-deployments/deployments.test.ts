@@ -122,15 +122,15 @@ describe('randomly generated deployment simulations', () => {
   })
 
   it.each([
-    ['another store', StoreAgreement, 'default', 'move to a coordinator'],
-    ['voters', Voters, 'vote', 'move to the default store'],
-  ])('fail when a new process grants beside %s', async (_name, guard, store, change) => {
+    ['another store', StoreAgreement, 'default'],
+    ['voters', Voters, 'vote'],
+  ])('fail when a new process grants beside %s', async (_name, guard, store) => {
     vi.spyOn(guard.prototype, 'check').mockReturnValue(undefined)
-    const episodes = [{ change, faults: [] }]
-    const move = { ...plan, store, checkers: ['claimsOnce', 'singleton'], episodes }
+    const episodes = [{ situation: 'a long job runs in a move', faults: [] }]
+    const move = { ...plan, size: 1, store, checkers: ['claimsOnce', 'locks'], episodes }
     expect((await runSeed(1, move)).violations.toSorted()).toEqual([
       expect.stringMatching(/^claimsOnce: job \d+ was won by/),
-      expect.stringMatching(/^singleton: .* both hold/),
+      expect.stringMatching(/^locks: .* both hold/),
     ])
   })
 
@@ -143,6 +143,23 @@ describe('randomly generated deployment simulations', () => {
     expect(fail).toHaveBeenCalledOnce()
   })
 })
+
+it.each(['default', 'vote'])(
+  'a move from the %s store loses claims, but gives no lease twice, while the last old process is paused',
+  async (store) => {
+    const episodes = [{ situation: 'the old process is paused in a move', faults: [] }]
+    const checkers = ['claimsOnce', 'singleton', 'locks']
+    const { violations, excuses } = await runSeed(2, {
+      ...plan,
+      size: 1,
+      store,
+      checkers,
+      episodes,
+    })
+    expect(violations).toEqual([])
+    expect(excuses.map(([name]) => name)).toContain('storesApart')
+  },
+)
 
 describe('a tolerated violation that is too rare for the sampled seeds', () => {
   // Each plan needs its excuse on every seed, unless `needing` has other bounds on their number.
@@ -164,21 +181,10 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
       checkers: ['locks'],
       episodes: [{ situation: 'waiter misses writes in long steps', faults: [] }],
     },
-    // About one seed in four has this wait, and any change in the traffic changes which ones do.
-    // In about one seed in eighty, another decision also exceeds the checkers' limit of 2.1 s.
-    lockSlowAfterCopy: {
-      seeds: 30,
-      needing: [1, 20],
-      mostLate: 3,
-      size: 2,
-      most: 2,
-      roundTripMs: 10,
-      keeps: 'name and address',
-      line: { kbitPerPeer: 64, queueMs: 20, every: 1 },
-      checkers: ['claimsOnce', 'claimsNotLost', 'singleton', 'locks', 'waits', 'bulk', 'requests'],
-      episodes: [{ faults: [] }, { change: 'one restart', faults: [] }],
-    },
+    // In about a third of the seeds, the delayed caller's own poll gets the lock first.
     overtakenOnFullLine: {
+      seeds: 6,
+      needing: [1, 6],
       line: { kbitPerPeer: 2_000, queueMs: 100, every: 1 },
       checkers: ['locks'],
       episodes: [{ situation: 'lock call waits on a full line', faults: [] }],
@@ -220,17 +226,13 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
     { timeout: 600_000 },
     async (name) => {
       expect(pinned).toHaveProperty(name)
-      const { seeds = 2, needing = [seeds, seeds], mostLate = 0, ...situation } = pinned[name]
-      const late = []
+      const { seeds = 2, needing = [seeds, seeds], ...situation } = pinned[name]
       let count = 0
       for (let seed = 1; seed <= seeds; seed++) {
         const { excuses, violations } = await runSeed(seed, { ...plan, ...situation })
-        const others = violations.filter((text) => !/ (has waited|took) 2\d{3} ms/.test(text))
-        expect(others, `seed ${seed}`).toEqual([])
-        if (violations.length > 0) late.push(`seed ${seed}: ${violations.join()}`)
+        expect(violations, `seed ${seed}`).toEqual([])
         if (excuses.some(([excuse]) => excuse === name)) count++
       }
-      expect(late.length, late.join('\n')).toBeLessThanOrEqual(mostLate)
       expect(count).toBeGreaterThanOrEqual(needing[0])
       expect(count).toBeLessThanOrEqual(needing[1])
     },

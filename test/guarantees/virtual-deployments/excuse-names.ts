@@ -15,8 +15,6 @@ export const EXCUSES = {
   slowInFault: 'a decision is slow in a fault for which no time is promised',
   lockHeldWhileFetching:
     'a lock stays unused while its holder, which works in long steps, fetches writes to maps',
-  lockSlowAfterCopy:
-    'a new process waits up to 5 s for a free lock, after it has copied the maps at 64 kbit/s',
   failoverInFaults: 'a singleton moves late because faults overlap',
   crashLoopChosen: 'a singleton returns to a crash loop, in a fault or for lack of others',
   overtakenInChange: 'a waiter is overtaken while processes start or end',

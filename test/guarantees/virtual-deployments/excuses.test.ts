@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { excuseForVacancy } from './checkers/locks.ts'
-import { hasJustCopied } from './checkers/waits.ts'
 import { Excuses } from './excuses.ts'
 import { Outage } from './outages.ts'
 
@@ -48,25 +47,5 @@ describe('an unused lock beside a process that works in steps', () => {
     ['the process has nothing to fetch', { isBehind: false }],
   ])('is not excused if %s', ([, difference]) => {
     expect(excuseOf(difference)).toBeUndefined()
-  })
-})
-
-describe('a slow lock at a new process', () => {
-  function isExcused({ kbitPerPeer = 64, troubles = [], copier = 'p3', now = 25_000 }) {
-    const bulk = { firstCopyAt: new Map([[copier, 20_000]]) }
-    return hasJustCopied({ plan: { line: { kbitPerPeer } }, troubles, bulk, now }, { id: 'p3' })
-  }
-
-  it('is excused for 5 s after its copy of the maps at 64 kbit/s', () => {
-    expect(isExcused({})).toBe(true)
-  })
-
-  it.for([
-    ['the line is faster', { kbitPerPeer: 192 }],
-    ['there is a fault', { troubles: [{ kind: 'block' }] }],
-    ['another process has copied', { copier: 'p2' }],
-    ['the copy ended more than 5 s ago', { now: 25_001 }],
-  ])('is not excused if %s', ([, difference]) => {
-    expect(isExcused(difference)).toBe(false)
   })
 })

@@ -15,6 +15,13 @@ export interface Tenure {
   readonly grantedAt: number
 }
 
+type IsApart = (outage: Outage, one: Replica, other: Replica) => boolean
+
+const isCut: IsApart = ({ cut }, one, other) => cut.hasEither(one, other)
+
+const hasFailedInPause: IsApart = ({ stopped, lost }, one, other) =>
+  (stopped.has(one) && lost.has(other, one)) || (stopped.has(other) && lost.has(one, other))
+
 /** Decides whether the manual allows what a checker has found. */
 export class Excuses {
   readonly used = new Map<Excuse, number>()
@@ -66,23 +73,32 @@ export class Excuses {
   /** The excuse that lets both hold one lease now. On one store, there is none. */
   forHolders(one: Tenure, other: Tenure): Excuse | undefined {
     const since = Math.min(one.grantedAt, other.grantedAt)
-    return this.forStores(one.replica, other.replica, since)
+    return this.forStores(one.replica, other.replica, since, isCut)
   }
 
-  /** The excuse that lets the second win a claim that the first has won. */
+  /**
+   * The excuse that lets the second win a claim that the first has won. A lease ends during a long
+   * pause of its holder, but a claim lasts.
+   */
   forClaim(first: Deed, second: Deed): Excuse | undefined {
-    return this.forStores(first.replica, second.replica, Math.max(first.askedAt, second.askedAt))
+    const since = Math.max(first.askedAt, second.askedAt)
+    const isApart: IsApart = (...given) => isCut(...given) || hasFailedInPause(...given)
+    return this.forStores(first.replica, second.replica, since, isApart)
   }
 
-  /** Processes compare their stores only when they meet. */
-  private forStores(one: Replica, other: Replica, since: number): Excuse | undefined {
+  /** Processes compare their stores only while they meet. */
+  private forStores(
+    one: Replica,
+    other: Replica,
+    since: number,
+    isApart: IsApart,
+  ): Excuse | undefined {
     if (one.store === other.store) return undefined
-    const wereCut = ({ cut, until }: Outage): boolean =>
-      until >= since &&
-      this.fleet.replicas.some((each) =>
-        cut.hasEither(each, each.store === one.store ? other : one),
-      )
-    return this.outages.all.some(wereCut) ? 'storesApart' : undefined
+    const { replicas } = this.fleet
+    const separates = (outage: Outage): boolean =>
+      outage.until >= since &&
+      replicas.some((each) => isApart(outage, each, each.store === one.store ? other : one))
+    return this.outages.all.some(separates) ? 'storesApart' : undefined
   }
 
   /** The excuse that lets a write to a map be lost although one other process had confirmed it. */

@@ -1,5 +1,6 @@
 // Rare situations for pinned plans. Their victims and times are written out, so that they do not
 // depend on a lucky seed.
+import { LOCK } from './checkers/locks.ts'
 import { LINK_PORT } from './faults.ts'
 import type { Fleet, Replica } from './fleet.ts'
 import { TICK_MS } from './outages.ts'
@@ -15,6 +16,8 @@ export const situations: Readonly<Record<string, (fleet: Fleet) => Promise<void>
   'a host returns to one of two': returnToOneOfTwo,
   'two of three hosts vanish': loseTwoHosts,
   'a move begins behind a split': moveBehindSplit,
+  'a long job runs in a move': workInMove,
+  'the old process is paused in a move': pauseInMove,
   'a tunnel stays down': dropTunnel,
   'lock call waits on a full line': askOnFullLine,
   'holder leaves during a long job': leaveDuringJob,
@@ -98,9 +101,10 @@ async function returnToOneOfTwo(fleet: Fleet): Promise<void> {
   heal()
 }
 
+/** It ends when the survivor has declared the others failed. */
 async function loseTwoHosts(fleet: Fleet): Promise<void> {
   fleet.kill(fleet.running.slice(1), 'powerOff')
-  await fleet.world.advance(1_000)
+  await fleet.world.advance(20_000)
 }
 
 /** The plan has two processes on the default store. The first on the coordinator reaches neither. */
@@ -115,6 +119,34 @@ async function moveBehindSplit(fleet: Fleet): Promise<void> {
   heal()
 }
 
+/** The plan has one process, on the default store or the vote. Returns it once its successor runs. */
+async function beginMove(fleet: Fleet): Promise<Replica> {
+  const [old] = fleet.running
+  fleet.store = old.store === 'vote' ? 'default' : 'named'
+  await fleet.untilReady([fleet.start()])
+  return old
+}
+
+/** The successor asks for the lock under which the old process works. */
+async function workInMove(fleet: Fleet): Promise<void> {
+  const old = await beginMove(fleet)
+  fleet.emit('batch', old, 10_000)
+  await fleet.world.advance(10_000)
+  await fleet.stop(old)
+}
+
+/** The old process wakes beside its successor, which has declared it failed. */
+async function pauseInMove(fleet: Fleet): Promise<void> {
+  const pauseMs = 30_000
+  const old = await beginMove(fleet)
+  await fleet.world.advance(3_000)
+  fleet.troubles.push({ kind: 'pause', victims: [old] })
+  fleet.noteStall(old, 'pause', pauseMs)
+  old.process.pause(pauseMs)
+  await fleet.world.advance(pauseMs + 10_000)
+  await fleet.stop(old)
+}
+
 /** The plan has two processes, which take each other for crashed. */
 async function dropTunnel(fleet: Fleet): Promise<void> {
   const durationMs = 30_000
@@ -126,27 +158,28 @@ async function dropTunnel(fleet: Fleet): Promise<void> {
 }
 
 /**
- * The plan has three processes, each on a line of 2,000 kbit/s for each peer. Two of them take turns
- * at filling their line, on which their place in the lock's queue travels.
+ * The plan has three processes, each on a line of 2,000 kbit/s for each peer. While the first holds
+ * the lock, the second asks for it, and its place in the queue is held up on its full line.
  */
 async function askOnFullLine(fleet: Fleet): Promise<void> {
   const { world, running } = fleet
+  const [holder, sender, overtaker] = running
   fleet.isUnderLoad = false
   await world.advance(10_000)
-  for (const sender of running.slice(0, 2)) {
-    const line = world.network.lines[sender.process.machine.index]?.up
-    if (line === undefined) throw new Error(`${sender.id} is not behind a line.`)
-    const written = sender.cluster.map('bulk').set(sender.id, 'x'.repeat(1_000_000))
-    await world.advance(2_000)
-    // The links have adapted to the full rate, so a line that slows down has a long backlog.
-    line.kbitPerSecond /= 8
-    callLock(fleet, sender)
-    await world.advance(1_000)
-    callLock(fleet, running[2])
-    await world.advance(500)
-    line.kbitPerSecond *= 8
-    await Promise.all([written, world.advance(10_000)])
-  }
+  const line = world.network.lines[sender.process.machine.index]?.up
+  if (line === undefined) throw new Error(`${sender.id} is not behind a line.`)
+  const written = sender.cluster.map('bulk').set(sender.id, 'x'.repeat(1_000_000))
+  await world.advance(1_500)
+  const held = holder.cluster.lock(LOCK, () => world.advance(1_700))
+  await world.advance(500)
+  // The links have adapted to the full rate, so a line that slows down has a long backlog.
+  line.kbitPerSecond /= 8
+  callLock(fleet, sender)
+  await world.advance(1_000)
+  callLock(fleet, overtaker)
+  await world.advance(500)
+  line.kbitPerSecond *= 8
+  await Promise.all([written, held, world.advance(10_000)])
 }
 
 /** The job under the lock takes longer than the default `drainTimeoutMs`. */

@@ -6,12 +6,17 @@ import { Fleet } from './fleet.ts'
 import { plainPlan } from './plain-plan.ts'
 import { runSeed } from './run.ts'
 
-const violationsOf = async (seed) => (await runSeed(seed, drawSlowLinePlan(seed))).violations
-
-it.for([2, 4, 5, 60, 20_820_014, 20_820_070])(
-  'bulk data on slow lines breaks no guarantee with seed %i',
-  async (seed) => {
-    expect(await violationsOf(seed)).toEqual([])
+it.for([
+  [2, 'default'],
+  [4, 'named'],
+  [5, 'default'],
+  [60, 'named'],
+  [20_820_014, 'default'],
+  [20_820_070, 'named'],
+])(
+  'bulk data on slow lines breaks no guarantee with seed %i, on the %s store',
+  async ([seed, store]) => {
+    expect((await runSeed(seed, drawSlowLinePlan(seed, store))).violations).toEqual([])
   },
 )
 

@@ -2,7 +2,7 @@
 // Runs today's processes beside those of the last release, which vote if they have no coordinator.
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
-import { hold } from '../promises/promises.ts'
+import { hold, singletonOn } from '../promises/promises.ts'
 import { cutLinks } from '../promises/virtual.ts'
 import { loadLastRelease, type Start } from './last-release.ts'
 import { DEFAULT_LEASE_MS } from './plan.ts'
@@ -166,6 +166,18 @@ describe('voters', () => {
     expect(lease.signal.aborted).toBe(false)
   })
 
+  it('hand a singleton to each other at once, although a new process is the youngest', async () => {
+    const { world, voters } = await withVoters(2)
+    const all = [...voters, await world.join()]
+    const { runs } = singletonOn(all.map(({ cluster }) => cluster))
+    await world.advance(5_000)
+    const holder = voters.find(({ cluster }) => cluster === runs[0].cluster)
+    const other = voters.find((each) => each !== holder)
+    void holder.stop()
+    await world.advance(500)
+    expect(runs.map(({ cluster }) => cluster.self.name)).toEqual([holder.name, other.name])
+  })
+
   it('wait in a rollback until the process with the default store has left', async () => {
     const { world, joinOld, lock } = await withVoters(0)
     const holder = await world.join()
@@ -178,6 +190,17 @@ describe('voters', () => {
     await world.advance(2 * DEFAULT_LEASE_MS)
     expect(granted.at).toBeDefined()
   })
+})
+
+it('the last release takes a new process for an agent only beside voters', async () => {
+  const { world, voters, joinOld } = await withVoters(1)
+  const coordinator = world.coordinator()
+  const { node } = await joinOld({ coordinator })
+  const { name } = await world.join({ coordinator })
+  expect(node.view.isAgent(name)).toBe(true)
+  await voters[0].stop()
+  await world.advance(2 * DEFAULT_LEASE_MS)
+  expect(node.view.isProcess(name)).toBe(true)
 })
 
 describe('the start of a process without a store', () => {

@@ -68,7 +68,6 @@ export function bulk(context: Context): Checker {
       const mustFetch = waits.isLocked && running.length - lacking.length > 1
       for (const { id, cluster } of lacking) {
         const isJoining = cluster.health().status === 'joining'
-        if (isJoining) waits.firstCopyAt.set(id, now)
         if (mustFetch || isJoining) waits.copyingAt.set(id, now)
       }
     },

@@ -17,7 +17,8 @@ export function claimsOnce(context: Context): Checker {
 
   /** A move loses the claims of the former store, but only once none of its processes runs. */
   const isLostInMove = ({ replica: { store }, doneAt }: Deed, second: Deed): boolean => {
-    const former = fleet.replicas.filter((each) => each.store === store && each.startedAt <= doneAt)
+    const since = Math.max(doneAt, second.replica.startedAt)
+    const former = fleet.replicas.filter((each) => each.store === store && each.startedAt <= since)
     return store !== second.replica.store && former.every(({ state }) => state !== 'running')
   }
 

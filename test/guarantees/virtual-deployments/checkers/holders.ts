@@ -5,7 +5,7 @@ import { areVoters, type Tenure } from '../excuses.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Context } from './checker.ts'
 import { Tokens } from './tokens.ts'
-import { hasJustCopied, longestWaitMs } from './waits.ts'
+import { longestWaitMs } from './waits.ts'
 
 /** A holder keeps its lease if no step blocks its event loop for a larger share of the lease. */
 const LONGEST_STEP_SHARE = 0.4
@@ -127,9 +127,7 @@ export class Holders {
     // A process that blocks while its grant is on the way has the lease without knowing it.
     const limitMs = longestWaitMs(fleet, replica) + fleet.extraLeaseMs
     if (vacantMs <= limitMs || fleet.convergedAt === 0) return
-    if (this.name === 'lock' && hasJustCopied(fleet, replica)) {
-      excuses.useOnce('lockSlowAfterCopy', replica.id)
-    } else if (excuses.use(findExcuse?.(vacantMs))) this.heldAt = fleet.now
+    if (excuses.use(findExcuse?.(vacantMs))) this.heldAt = fleet.now
     else fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
   }
 

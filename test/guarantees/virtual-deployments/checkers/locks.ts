@@ -7,7 +7,7 @@ import type { Plan } from '../plan.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 import { Holders } from './holders.ts'
 
-const NAME = 'invoice'
+export const LOCK = 'invoice'
 /** Calls that are closer together than this and two round trips may arrive in either order. */
 const SAME_TIME_MS = 20
 /** A link has the data of two round trips and this time in flight, give or take a few packets. */
@@ -52,7 +52,7 @@ export function excuseForVacancy(
   const { stepMs = 0 } = troubles[0]
   if (stepMs < STUCK_MS && vacantMs > FETCH_STEPS * stepMs) return undefined
   const { leases } = onlyBlocked.process.node.use(Leasing)
-  const isHolder = [...leases.held].some(({ held }) => held.name.endsWith(NAME))
+  const isHolder = [...leases.held].some(({ held }) => held.name.endsWith(LOCK))
   return isHolder && leases.isBehind ? 'lockHeldWhileFetching' : undefined
 }
 
@@ -88,7 +88,7 @@ export function locks(context: Context): Checker {
     busy.add(replica)
     waiting.set(replica, { at: askedAt, backlogMs: backlogMs(fleet, replica) })
     await replica.cluster
-      .lock(NAME, (lease) => {
+      .lock(LOCK, (lease) => {
         waiting.delete(replica)
         checkOrder(replica, askedAt)
         return holders.hold(replica, lease, durationMs)

@@ -10,9 +10,6 @@ const ROUND_TRIPS = 10
 const REFUSED_MS = 6_000
 /** A joining process repeats its lookup this often. */
 const LOOKUP_MS = 1_000
-const SLOWEST_KBIT = 64
-/** On the slowest line, a new process has a free lock this long after its copy of the maps. */
-const AFTER_COPY_MS = 5_000
 
 /** How long a call of this replica may wait for a decision in the present episode. */
 export function longestWaitMs(fleet: Fleet, caller: Replica): number {
@@ -29,12 +26,6 @@ export function longestWaitMs(fleet: Fleet, caller: Replica): number {
   const blocked = fleet.onlyBlocked
   const isPromised = blocked !== undefined && blocked !== caller && running.length > plan.minimum
   return isPromised ? BLOCKED_MS + travelMs : Infinity
-}
-
-/** Whether the caller is new, and has only just copied the maps over the slowest supported line. */
-export function hasJustCopied({ plan, troubles, bulk, now }: Fleet, caller: Replica): boolean {
-  if (plan.line?.kbitPerPeer !== SLOWEST_KBIT || troubles.length > 0) return false
-  return now <= (bulk.firstCopyAt.get(caller.id) ?? -Infinity) + AFTER_COPY_MS
 }
 
 /** A claim or a free lock is decided soon, also while one other process is blocked or cut off. */
@@ -55,8 +46,7 @@ export function waits(context: Context): Checker {
     if (replica.state !== 'running' || troubles !== fleet.troubles || fleet.isMoving) return
     const waitedMs = tookMs - ROUND_TRIPS * fleet.plan.roundTripMs
     if (tookMs > longestWaitMs(fleet, replica)) {
-      if (!isClaim && hasJustCopied(fleet, replica)) excuses.useOnce('lockSlowAfterCopy', id)
-      else fail(`a ${isClaim ? 'claim' : 'free lock'} at ${id} took ${tookMs} ms`)
+      fail(`a ${isClaim ? 'claim' : 'free lock'} at ${id} took ${tookMs} ms`)
     } else if (troubles.length === 0 && waitedMs > CALM_MS) excuses.use('slowWithTooFew')
     else if (waitedMs > BLOCKED_MS) excuses.use('slowInFault')
   }
