@@ -59,6 +59,7 @@ export class Aging {
     this.wallOffsetMs += 2 * DAY_MS
     for (const { clockError } of this.survivors) clockError.epochMs += 2 * DAY_MS
     await this.world.advance(300_000)
+    this.sweepStore()
     await dropIdleNames(...this.survivors.map(({ node }) => node))
     const counted = this.survivors.map(({ cluster }) => {
       // The log keeps its last message, and the records have each job's last runs.
@@ -78,7 +79,6 @@ export class Aging {
     const largest = growth.sort((one, other) => other[1] - one[1]).slice(0, 5)
     console.log(`${bytes} bytes more after ${names - before.names} names: ${largest.join('; ')}`)
     expect(this.errors.slice(0, 3)).toEqual([])
-    // A share may shrink: the tokens of ended leases are kept for an hour.
     const grown = counted.flatMap((shares, index) =>
       Object.entries(shares).filter(([name, held]) => held > before.counted[index][name]),
     )
@@ -89,6 +89,14 @@ export class Aging {
   async [Symbol.asyncDispose]() {
     for (const { cluster } of this.survivors) await closeHosts(cluster)
     await this.world[Symbol.asyncDispose]()
+  }
+
+  /** A real store sweeps its expired rows, and keeps the others outside the heap. */
+  sweepStore() {
+    const { defaultStore, now } = this.world
+    for (const { rows } of defaultStore.stores.values()) {
+      for (const [name, { expiresAt }] of rows) if (expiresAt <= now) rows.delete(name)
+    }
   }
 
   join() {
