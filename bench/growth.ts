@@ -7,6 +7,7 @@ import { features } from './growth/features.ts'
 import type { Usage } from './growth/process.ts'
 import { startChild } from './support/child.mjs'
 import { progress, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { newTemporaryFolder } from './support/temporary-folder.ts'
 
 interface Result extends Usage {
   readonly newcomerMs: number
@@ -69,8 +70,9 @@ async function reportSizes(): Promise<void> {
 
 async function measure(row: number, size: number): Promise<Result> {
   const program = new URL('./growth/process.ts', import.meta.url)
+  const env = { NODE_ENV: 'production', ...newTemporaryFolder() }
   const all = await Promise.all(
-    [1, 2, 3].map(() => startChild(program, [`${row}`, `${size}`], { NODE_ENV: 'production' })),
+    [1, 2, 3].map(() => startChild(program, [`${row}`, `${size}`], env)),
   )
   const [first, second, newcomer] = all
   try {

@@ -3,6 +3,7 @@
 import type { Round } from './objects/process.ts'
 import { startChild } from './support/child.mjs'
 import { Report, ratio, readFlags, whole } from './support/report.mjs'
+import { newTemporaryFolder } from './support/temporary-folder.ts'
 import { inTurns, mean } from './support/turns.ts'
 
 const TITLE = 'Objects'
@@ -13,10 +14,11 @@ const flags = readFlags(TITLE, {
   rounds: [15, 'measurements of each kind, in turn'],
 })
 const program = new URL('objects/process.ts', import.meta.url)
-const holder = await startChild(program, ['0'])
-const caller = await startChild(program, [String(holder.about)])
+const env = newTemporaryFolder()
+const holder = await startChild(program, ['0'], env)
+const caller = await startChild(program, [String(holder.about)], env)
 const report = new Report(TITLE, flags, {
-  setup: 'two processes, by TCP with a key; leases on the peers',
+  setup: 'two processes, by TCP with a key; leases in the default SQLite file',
   CPU: 'of both processes, with the renewal of all leases',
 })
 

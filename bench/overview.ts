@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { joinCluster } from 'hearsay'
 import { median, progress, Report, readFlags, whole } from './support/report.mjs'
+import { newTemporaryFolder } from './support/temporary-folder.ts'
 
 const TITLE = 'Overview'
 const flags = readFlags(TITLE, {
@@ -13,6 +14,7 @@ const flags = readFlags(TITLE, {
 })
 const report = new Report(TITLE, flags, {})
 
+Object.assign(process.env, newTemporaryFolder())
 const cluster = await joinCluster({ app: 'bench', join: [], logger: false, leaseMs: 60_000 })
 const carts = cluster.objects('cart', { open: () => ({ touch: () => true }), idleMs: 3_600_000 })
 const forever = new Promise<never>(() => undefined)

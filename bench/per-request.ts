@@ -8,6 +8,7 @@ import { type Child, cpuOf, startChild } from './support/child.mjs'
 import { installPeers, type Server, startRedis } from './support/peers.mjs'
 import { REDIS_MODES } from './support/redis-modes.ts'
 import { progress, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { newTemporaryFolder } from './support/temporary-folder.ts'
 import { compare, mean } from './support/turns.ts'
 
 interface Contender {
@@ -71,9 +72,10 @@ async function start(name: string, kind: string, server?: Server): Promise<void>
   const { replicas, clients } = contender
   const about = (index: number): About => replicas[index].about as About
   contenders.push(contender)
+  const env = { NODE_ENV: 'production', ...newTemporaryFolder() }
   while (replicas.length < REPLICAS) {
     const port = server?.port ?? (replicas.length === 0 ? 0 : about(0).gossipPort)
-    replicas.push(await startChild(program, [kind, `${port}`], { NODE_ENV: 'production' }))
+    replicas.push(await startChild(program, [kind, `${port}`], env))
   }
   await Promise.all(replicas.map((each) => each.call('ready')))
   while (clients.length < flags.clients) {

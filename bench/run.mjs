@@ -38,7 +38,7 @@ const published = [
   'store-pauses',
   'old-snapshot',
 ]
-const all = [...published, 'overview', 'vote', 'codec', 'kv-crash']
+const all = [...published, 'overview', 'codec', 'kv-crash']
 const isPublishing = process.argv.includes('--publish')
 const given = process.argv.slice(2).filter((each) => each !== '--publish')
 const firstFlag = given.findIndex((each) => each.startsWith('-'))

@@ -6,8 +6,10 @@ import { type Child, start } from '../children.ts'
 import { readArguments } from '../command-line.ts'
 
 const usage = `usage: npm run example jobs
-Jobs that are shared out, one clock, and what a partition does to it.`
+Jobs that are shared out, one clock, and what a partition does to both.`
 readArguments(usage, {})
+
+const JOBS = 10_000
 
 /** A stand-in for your database. It records each worker's job count, and the clock's ticks. */
 const jobs = new Map<string, number>()
@@ -37,11 +39,11 @@ async function untilShared(workers: number): Promise<void> {
   const sum = (): number => [...jobs.values()].reduce((total, count) => total + count, 0)
   // A worker that is still joining owns no jobs.
   const busy = (): number => [...jobs.values()].filter((count) => count > 0).length
-  while (busy() < workers || sum() !== 10_000) await pause(50)
+  while (busy() < workers || sum() !== JOBS) await pause(50)
 }
 
 async function stop(workers: readonly Child[]): Promise<void> {
-  for (const worker of workers) worker.process.kill('SIGKILL')
+  for (const worker of workers) worker.process.kill()
   await Promise.all(workers.map(({ ended }) => ended))
 }
 
@@ -62,12 +64,13 @@ while (ticks.size === 0) await pause(50)
 await watchClock('One of them runs the clock')
 await stop(workers)
 
-// No process listens at this address, so each worker is alone, as in a network partition.
-// `minimum: 1` lets each side of a partition go on.
-const alone = { HEARSAY_JOIN: '127.0.0.1:1', HEARSAY_MINIMUM: '1' }
-const halves = ['left', 'right'].map((name) => startWorker(name, alone))
+// No process listens at this address, so each worker is alone, as in a network partition. Both still
+// reach the SQLite file that decides who has the clock.
+jobs.clear()
 ticks = new Map()
-while (ticks.size < 2) await pause(50)
-await watchClock('The network is cut in two: each side has a clock')
+const halves = ['left', 'right'].map((name) => startWorker(name, { HEARSAY_JOIN: '127.0.0.1:1' }))
+while (ticks.size === 0 || jobs.get('left') !== JOBS || jobs.get('right') !== JOBS) await pause(50)
+console.log(`The network is cut in two: each side owns all jobs\n  ${listed(jobs)}\n`)
+await watchClock('But only one side has the clock')
 await stop(halves)
 process.exit()

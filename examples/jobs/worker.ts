@@ -24,7 +24,7 @@ async function countOwn(): Promise<void> {
 cluster.on('rebalance', countOwn)
 await countOwn()
 
-/** There should be one clock. Without a coordinator there may be two for a while: see README.md. */
+/** On one machine, a SQLite file decides who runs the clock. Several hosts need a coordinator. */
 cluster.singleton('clock', async ({ signal }) => {
   while (!signal.aborted) {
     await tell('/ticks', {})

@@ -12,6 +12,8 @@ import {
 } from '../../packages/toolkit/src/index.ts'
 
 const PATIENCE_MS = 60_000
+/** The default file keeps an application's claims, so each run has another name. */
+const app = `add-key-${randomBytes(4).toString('hex')}`
 const key = randomBytes(32).toString('base64')
 const steps: JoinClusterOptions[] = [
   { key, settings: { gossipVerifyIncoming: false, gossipVerifyOutgoing: false } },
@@ -46,7 +48,7 @@ async function start(options: JoinClusterOptions): Promise<void> {
   const bind = { host: '127.0.0.1', port: 0 }
   const cluster = await joinCluster({
     ...options,
-    app: 'add-key',
+    app,
     name,
     join,
     bind,

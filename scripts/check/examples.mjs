@@ -22,7 +22,7 @@ const examples = {
     /^ {2}3250 slots moved; 2000 of 2000 keys there/,
     /^b was killed/,
   ],
-  jobs: [/^ {2}ticks: left \d+ {3}right \d+$/],
+  jobs: [/^ {2}left 10000 {3}right 10000$/, /^ {2}ticks: (left|right) \d+$/],
   outbox: [/the fence refused its 61: ERR_LEASE_LOST$/, /^100 orders have 100 invoices$/],
   production: [
     /^Six wrong logins get 401 401 401 401 401 429$/,

@@ -1,6 +1,7 @@
 // What a project does with the packages, run as it would be there.
 import { spawn, spawnSync } from 'node:child_process'
-import { copyFileSync } from 'node:fs'
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { complaint, emptyProject } from './project.mjs'
@@ -69,15 +70,19 @@ function programs(folder) {
 
 /** Starts a program three times; each must forget its price, and end when it is told to. */
 async function threeForget(folder, command, args) {
-  const runs = [1, 2, 3].map(() => start(folder, command, args))
+  // The default file keeps the claim of an earlier run, so each run has a temporary folder of its own.
+  const temporary = mkdtempSync(join(tmpdir(), 'hearsay-'))
+  const env = { ...process.env, TMPDIR: temporary, TEMP: temporary }
+  const runs = [1, 2, 3].map(() => start(folder, command, args, env))
   const outcomes = await Promise.all(runs.map(({ outcome }) => outcome))
   for (const { child } of runs) child.kill()
   await Promise.all(runs.map(({ closed }) => closed))
+  rmSync(temporary, { recursive: true, force: true })
   return outcomes.filter((line) => line !== '0 prices left').join('\n')
 }
 
-function start(folder, command, args) {
-  const child = spawn(command, args, { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] })
+function start(folder, command, args, env) {
+  const child = spawn(command, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'] })
   let errors = ''
   child.stderr.setEncoding('utf8').on('data', (text) => {
     errors += text

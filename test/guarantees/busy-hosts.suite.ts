@@ -6,7 +6,9 @@ import { createNetwork, startMember } from '../support/index.ts'
 it('only one host wins a claim or holds a lock when the event loops of all three hosts block at the same time', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
-  const members = await Promise.all(hosts.map((host) => startMember({ host })))
+  const members = await Promise.all(
+    hosts.map((host) => startMember({ host, env: network.sharedFile })),
+  )
   await Promise.all(members.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
   const busyTick = async (cluster, tick, busyMs) => {
     const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
@@ -40,7 +42,7 @@ it.for([0, 1])(
     const members = []
     for (const host of network.hosts(3)) {
       network.publish([host])
-      members.push(await startMember({ host }))
+      members.push(await startMember({ host, env: network.sharedFile }))
     }
     await Promise.all(members.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
     const wasAborted = await members[index].run((cluster) =>
@@ -61,7 +63,8 @@ it.for([0, 1])(
 it('a host that blocks for 2.3 s at a time keeps its lock while a deploy replaces the others', async () => {
   const network = await createNetwork()
   const hosts = network.hosts(5)
-  const start = (index) => startMember({ host: network.publish([hosts[index]])[0] })
+  const start = (index) =>
+    startMember({ host: network.publish([hosts[index]])[0], env: network.sharedFile })
   const old = [await start(0), await start(1)]
   const holder = await start(2)
   await holder.run(async (cluster) => {
@@ -85,7 +88,7 @@ it('a host that blocks for 2.3 s at a time keeps its lock while a deploy replace
   }
   const wasAborted = await holder.run(async () => {
     // A lease that nobody renews has run out by then.
-    await new Promise((resolve) => setTimeout(resolve, 6_000))
+    await new Promise((resolve) => setTimeout(resolve, 8_000))
     globalThis.isDone = true
     return await globalThis.holding
   })

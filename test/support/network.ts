@@ -1,10 +1,11 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { startNameServer } from '../../packages/memberlist/test/transport/dns-server.ts'
 import { defer } from './cleanup.ts'
 import { Host } from './host.ts'
 import { isIsolated } from './isolation.ts'
+import type { Environment } from './process.ts'
 
 /** The name that `publish` fills, and that the processes of a host join by default. */
 export const SERVICE = 'shop.internal'
@@ -18,6 +19,7 @@ let cuts = 0
 /**
  * Hosts on one bridge with a name server, and no route out. Their processes get `HEARSAY_KEY`,
  * `HEARSAY_JOIN` and `HEARSAY_LABEL`, so they form a cluster once their hosts are published.
+ * Claims, locks, singletons and objects also need a coordinator, such as `sharedFile`.
  */
 export class Network {
   readonly key = randomBytes(32).toString('base64')
@@ -32,12 +34,19 @@ export class Network {
   }
   private readonly bridge = `bridge${++networks}`
   private readonly resolvConf = `/run/${this.bridge}.conf`
+  /** A folder that all hosts see, like a volume that containers share. */
+  readonly volume = `/run/${this.bridge}`
+  /** The variables for a coordinator that no cut separates from any host. It lists the processes. */
+  readonly sharedFile: Environment = { HEARSAY_COORDINATOR: `sqlite:${this.volume}/leases` }
+  /** Like `sharedFile`, but it lists no processes, so they find each other only through `join`. */
+  readonly sharedDefaultFile: Environment = { HEARSAY_COORDINATOR: 'sqlite', TMPDIR: this.volume }
   private readonly added: Host[] = []
 
   constructor(subnet = `10.${100 + (networks % 150)}`) {
     if (!isIsolated) throw new Error('A network needs a *.suite.ts file and Linux namespaces.')
     this.subnet = subnet
     this.gateway = `${subnet}.0.254`
+    mkdirSync(this.volume)
     writeFileSync(this.resolvConf, `nameserver ${this.gateway}\nsearch svc.test\n`)
     // A bridge otherwise changes its MAC address when a host is added.
     ip([
@@ -90,7 +99,8 @@ export class Network {
     // A test may have removed an interface itself.
     const input = [...commands, `link del ${this.bridge}`].join('\n')
     spawnSync('ip', ['-force', '-batch', '-'], { input })
-    for (const { folder } of this.added) rmSync(folder, { recursive: true, force: true })
+    const folders = [this.volume, ...this.added.map(({ folder }) => folder)]
+    for (const folder of folders) rmSync(folder, { recursive: true, force: true })
   }
 }
 

@@ -26,7 +26,7 @@ export async function start(name) {
     startProgram(new URL('flooded.mjs', import.meta.url), {
       host,
       args: [name],
-      env: folder ? { NODE_PATH: join(folder, 'node_modules') } : {},
+      env: { ...network.sharedFile, NODE_PATH: folder && join(folder, 'node_modules') },
       node: [process.execPath, `--max-old-space-size=${bytes / 2 ** 20}`],
     })
   const small = await startOn(hosts[0], HEAP_BYTES)

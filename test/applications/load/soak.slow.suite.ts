@@ -14,7 +14,8 @@ it(`memory usage does not grow in a ${MINUTES}-minute test that keeps using new 
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const node = [process.execPath, '--max-old-space-size=128']
-  const start = (host) => startProgram(new URL('soaked.mjs', import.meta.url), { host, node })
+  const start = (host) =>
+    startProgram(new URL('soaked.mjs', import.meta.url), { host, node, env: network.sharedFile })
   const [survivor, ...others] = await Promise.all(hosts.map(start))
   const samples = []
   for (let minute = 1; minute <= MINUTES; minute++) {

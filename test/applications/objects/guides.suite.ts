@@ -34,7 +34,11 @@ async function start(guide, text, count, addition = '') {
   writeFileSync(file, [...lines, addition].join('\n'))
   const network = await createNetwork()
   const replicas = network.publish(network.hosts(count)).map((host) => {
-    const replica = new Process([process.execPath, file], { host, name: host.name })
+    const replica = new Process([process.execPath, file], {
+      host,
+      name: host.name,
+      env: network.sharedFile,
+    })
     return Object.assign(replica, { address: `${host.address}:${PORT}` })
   })
   await Promise.all(replicas.map((each) => each.printed('READY')))

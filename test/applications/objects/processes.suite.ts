@@ -25,12 +25,14 @@ async function addToAll(cluster, count) {
   return [...new Set(await Promise.all(calls))]
 }
 
-it.each(['the peers', 'PostgreSQL'])(
+it.each(['SQLite', 'PostgreSQL'])(
   'with leases granted by %s, 5,000 objects stay open while in use, and move to another process when theirs stops',
   async (store) => {
     const network = await createNetwork()
     const url = store === 'PostgreSQL' ? (await startPostgres()).url : undefined
-    const env = { HEARSAY_COORDINATOR: url?.replace('127.0.0.1', network.gateway) }
+    const env = url
+      ? { HEARSAY_COORDINATOR: url.replace('127.0.0.1', network.gateway) }
+      : network.sharedFile
     const hosts = network.publish(network.hosts(3))
     const [caller, old, fresh] = await Promise.all(hosts.map((host) => startMember({ host, env })))
     await caller.run((cluster) => cluster.ready({ members: 3 }))
@@ -55,7 +57,8 @@ it.each(['the peers', 'PostgreSQL'])(
 it('when an object saves large state to a map as it closes, the next process to open it always finds that state', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(4))
-  const [caller, ...homes] = await Promise.all(hosts.map((host) => startMember({ host })))
+  const env = network.sharedFile
+  const [caller, ...homes] = await Promise.all(hosts.map((host) => startMember({ host, env })))
   const define = async (cluster) => {
     const saved = cluster.map('saved')
     const open = (id) => {

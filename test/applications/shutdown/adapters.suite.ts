@@ -15,10 +15,10 @@ it.each(variants(['every adapter whose host is installed', installed], ...others
   async (title: string, names) => {
     const needs = adapters[title]?.needs
     const folder = needs && (await installNpm(`load-${title}`, needs, '--omit=optional'))
-    const env = folder ? { NODE_PATH: join(folder, 'node_modules') } : {}
     const network = await createNetwork()
+    const env = { ...network.sharedFile, NODE_PATH: folder && join(folder, 'node_modules') }
     const [host, other] = network.publish(network.hosts(2))
-    await startMember({ host: other })
+    await startMember({ host: other, env })
     const child = new Process([process.execPath, program, ...names], { host, env })
     await child.printed(/^used$/m)
     expect(await child.stop(), child.output).toBe(0)

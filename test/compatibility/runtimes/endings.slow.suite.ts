@@ -3,11 +3,12 @@ import { describe, expect, it } from 'vitest'
 import { createNetwork } from '../../support/index.ts'
 import { Fixture } from './runtimes.ts'
 
-async function pair(env = {}) {
+async function pair(variables = {}) {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(2))
+  const env = { ...network.sharedFile, ...variables }
   const both = await Promise.all([
-    Fixture.start('Node', 'ending.mjs', 'stays', { host: hosts[0] }),
+    Fixture.start('Node', 'ending.mjs', 'stays', { host: hosts[0], env: network.sharedFile }),
     Fixture.start('Deno', 'ending.mjs', 'goes', { host: hosts[1], env }),
   ])
   await Promise.all(both.map((each) => each.call('ready', 2)))

@@ -1,6 +1,6 @@
 // Node, Bun and Deno in one cluster with a key.
 import { expect, it } from 'vitest'
-import { createNetwork, type Host } from '../../support/index.ts'
+import { createNetwork, type Environment, type Host } from '../../support/index.ts'
 import { untilWatched } from '../../support/watches.ts'
 import { Fixture, type Runtime } from './runtimes.ts'
 
@@ -8,7 +8,7 @@ const MIXED = ['Node', 'Bun', 'Deno'] as const
 const MEGABYTE = 2 ** 20
 
 let started = 0
-function start(runtime: Runtime, host: Host, env = {}) {
+function start(runtime: Runtime, host: Host, env: Environment) {
   const name = `${runtime.split(' ')[0]}-${++started}`
   return Fixture.start(runtime, 'replica.mjs', name, { host, env })
 }
@@ -16,8 +16,10 @@ function start(runtime: Runtime, host: Host, env = {}) {
 const everywhere = (replicas: Fixture[], name: string, ...args: unknown[]) =>
   Promise.all(replicas.map((each) => each.call(name, ...args)))
 
-async function startAll(hosts: Host[]) {
-  const replicas = await Promise.all(MIXED.map((runtime, index) => start(runtime, hosts[index])))
+async function startAll(hosts: Host[], env: Environment) {
+  const replicas = await Promise.all(
+    MIXED.map((runtime, index) => start(runtime, hosts[index], env)),
+  )
   await everywhere(replicas, 'ready', 3)
   return replicas
 }
@@ -64,12 +66,12 @@ function exercise() {
 it('every feature keeps working through a deploy that changes the JavaScript runtime of each host', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
-  const replicas = await startAll(hosts)
+  const replicas = await startAll(hosts, network.sharedFile)
   const useAll = exercise()
   await useAll(replicas)
   for (const [index, host] of hosts.entries()) {
     // For a moment two share a host, where they meet without TCP if they can.
-    const next = await start(MIXED[(index + 1) % 3], host)
+    const next = await start(MIXED[(index + 1) % 3], host, network.sharedFile)
     await everywhere([next, ...replicas], 'ready', 4)
     await useAll([next, ...replicas])
     const old = replicas[index]
@@ -83,7 +85,7 @@ it.for(MIXED)(
   'when a process on %s publishes a message just before it exits, the other processes receive it',
   async (runtime) => {
     const network = await createNetwork()
-    const replicas = await startAll(network.publish(network.hosts(3)))
+    const replicas = await startAll(network.publish(network.hosts(3)), network.sharedFile)
     const [leaving] = replicas.splice(MIXED.indexOf(runtime), 1)
     await leaving.call('publish', 0)
     for (const each of replicas) await each.event({ type: 'heard', data: 0 })
@@ -102,7 +104,7 @@ it.for(MIXED)(
     const network = await createNetwork()
     const hosts = network.publish(network.hosts(3))
     // A suspicion lasts so long that only a watch can find a crash.
-    const env = { HEARSAY_SET: 'suspicionMultiplier=100' }
+    const env = { ...network.sharedFile, HEARSAY_SET: 'suspicionMultiplier=100' }
     const all = await Promise.all(MIXED.map((each, index) => start(each, hosts[index], env)))
     await everywhere(all, 'ready', 3)
     const survivor = all[MIXED.indexOf(runtime)]
@@ -119,10 +121,11 @@ it.for(MIXED)(
 it('a process with another key receives no data, on any runtime', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(6))
-  const replicas = await startAll(hosts)
+  const replicas = await startAll(hosts, network.sharedFile)
   const env = {
     HEARSAY_KEY: Buffer.alloc(32, 9).toString('base64'),
     HEARSAY_JOIN: hosts[1].address,
+    HEARSAY_COORDINATOR: 'sqlite',
   }
   const strangers = await Promise.all(
     MIXED.map((each, index) => start(each, hosts[3 + index], env)),

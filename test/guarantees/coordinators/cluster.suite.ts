@@ -24,8 +24,6 @@ beforeAll(async () => {
 })
 
 const newApp = () => ({ HEARSAY_COORDINATOR: urlOf(server), HEARSAY_LABEL: unique() })
-const startAll = (numbers: number[], variables: object) =>
-  Promise.all(numbers.map((number) => startReplica(number, variables)))
 
 it('PostgreSQL keeps claims through a restart of all processes, and keeps applications apart', async () => {
   const app = newApp()
@@ -51,36 +49,6 @@ it('a lease holder that cannot reach PostgreSQL is aborted before another proces
   await expect.poll(() => next.call('running')).toEqual(['clock'])
   expect(await holder.call('running')).toEqual([])
   expect(mostAtOnce([holder, next])).toBe(1)
-})
-
-it('no job or singleton runs twice while a rolling deploy switches the coordinator on', async () => {
-  const app = newApp()
-  const seeds = { HEARSAY_JOIN: [1, 2, 3, 4].map(addressOf).join() }
-  const live = await startAll([1, 2], { ...app, ...seeds, HEARSAY_COORDINATOR: '' })
-  const old = [...live]
-  const all = [...live]
-  const claimed: string[] = []
-  const check = async () => {
-    const isMixed = live.some((each) => old.includes(each))
-    await untilTogether(live, (each) =>
-      isMixed && !old.includes(each) ? ['coordinator-mixed'] : [],
-    )
-    for (const name of claimed) expect(await winnersOf(live, name)).toBe(0)
-    claimed.unshift(unique())
-    expect(await winnersOf(live, claimed[0])).toBe(1)
-    await expect.poll(() => runningAt(live)).toEqual(['clock'])
-  }
-  for (const { call } of live) await call('singleton', 'clock')
-  await check()
-  for (const number of [3, 4]) {
-    const next = await startReplica(number, { ...app, ...seeds })
-    await next.call('singleton', 'clock')
-    for (const list of [live, all]) list.push(next)
-    await check()
-    await live.splice(0, 1)[0].stop()
-    await check()
-  }
-  expect(mostAtOnce(all)).toBe(1)
 })
 
 it('an idle process with 100 singletons sends PostgreSQL at most one query a second', async () => {

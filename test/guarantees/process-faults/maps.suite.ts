@@ -7,7 +7,7 @@ async function startThree() {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
   const members = []
-  for (const host of hosts) members.push(await startMember({ host }))
+  for (const host of hosts) members.push(await startMember({ host, env: network.sharedFile }))
   const meet = (cluster) => cluster.ready({ members: 3, timeoutMs: 60_000 })
   await Promise.all(members.map((each) => each.run(meet)))
   return members

@@ -67,10 +67,11 @@ it('a new process does not rerun a claimed job when a firewall briefly rejects i
   const network = await createNetwork()
   const claim = (cluster) => cluster.claim('report', { ttlMs: 600_000 })
   const [host] = network.publish(network.hosts(1))
-  expect(await (await startMember({ host })).run(claim)).toBe(true)
+  const env = network.sharedDefaultFile
+  expect(await (await startMember({ host, env })).run(claim)).toBe(true)
   const [late] = network.publish(network.hosts(1))
   reject(host)
-  const newcomer = await startMember({ host: late })
+  const newcomer = await startMember({ host: late, env })
   const claiming = newcomer.run(claim)
   const alone = await newcomer.run((cluster) => [cluster.health().ready, cluster.members.length])
   host.heal()

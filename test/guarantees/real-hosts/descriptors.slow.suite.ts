@@ -10,12 +10,13 @@ const reasonsOf = (member) => () =>
 it('a lone process names its lack of file descriptors, and is found once it has them again', async () => {
   const network = await createNetwork()
   const [one, two] = network.publish(network.hosts(2))
-  const first = await startMember({ host: one })
+  const env = network.sharedDefaultFile
+  const first = await startMember({ host: one, env })
   expect(await first.run((cluster) => cluster.claim('job', { ttlMs: 600_000 }))).toBe(true)
   limitDescriptors(first, 3)
   await expect.poll(reasonsOf(first)).toContain('no free file descriptor')
   limitDescriptors(first, 1_024)
-  const second = await startMember({ host: two })
+  const second = await startMember({ host: two, env })
   await second.run((cluster) => cluster.ready({ members: 2 }))
   expect(await second.run((cluster) => cluster.claim('job', { ttlMs: 600_000 }))).toBe(false)
 })

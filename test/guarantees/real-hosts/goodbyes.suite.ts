@@ -12,7 +12,9 @@ it.each(['intact', 'cut', 'reset'])(
     const file = join(temporaryFolder(), 'writes')
     const all = []
     for (const host of hosts)
-      all.push(await startMember({ host, env: { HEARSAY_LEASE_MS: '60000' } }))
+      all.push(
+        await startMember({ host, env: { ...network.sharedFile, HEARSAY_LEASE_MS: '60000' } }),
+      )
     await Promise.all(all.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
     const [waiter, , holder] = all
     await holder.run((cluster, file) => {

@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import type { Replica } from './replica.ts'
 import type { Scenario, World } from './world.ts'
 
-const majority = { HEARSAY_MINIMUM: '2' }
+const atLeastTwo = { HEARSAY_MINIMUM: '2' }
 const DNS_LAG_MS = 10_000
 
 function singletonMoves(world: World, limitMs: number, to: readonly Replica[]): Promise<void> {
@@ -27,19 +27,21 @@ function coldStart(minimum?: string): Scenario {
   }
 }
 
-function split(variables = {}): Scenario {
+/** Every host still reaches the file, so only `minimum` takes the singleton from its holder. */
+function split(hasMinimum: boolean): Scenario {
   return async (world) => {
-    await world.deploy(world.hosts(3), variables)
+    await world.deploy(world.hosts(3), hasMinimum ? atLeastTwo : {})
     const [holder, ...others] = await world.leader()
     const heal = world.cut(
       holder.host,
       others.map(({ host }) => host),
     )
-    await singletonMoves(world, 15_000, others)
     await world.until('the holder is alone', () =>
       others.every(({ name }) => holder.saw('fail', name)),
     )
-    await world.jobs(4)
+    if (hasMinimum) await singletonMoves(world, 10_000, others)
+    await world.checkNoJobLost()
+    if (!hasMinimum) assert.deepEqual(world.history.of('resigns'), [])
     heal()
     await world.settle()
   }
@@ -82,17 +84,17 @@ export const once: Record<string, Scenario> = {
   },
 
   'a newcomer cannot reach the holder': async (world) => {
-    await world.deploy(world.hosts(2), majority)
+    await world.deploy(world.hosts(2), atLeastTwo)
     const [holder] = await world.leader()
     const [host] = world.hosts(1)
     world.cut(host, [holder.host])
     world.publish([host])
-    await world.start(host, majority)
+    await world.start(host, atLeastTwo)
     await world.jobs(40)
   },
 
-  'a split cuts the holder off': split(),
-  'a split cuts the holder off, with a minimum': split(majority),
+  'a split cuts the holder off': split(false),
+  'a split cuts the holder off, with a minimum': split(true),
 
   'three start while DNS lags': coldStart(),
   'three start while DNS lags, with a minimum': coldStart('2'),
@@ -145,7 +147,6 @@ export const once: Record<string, Scenario> = {
     const second = await world.start(hosts[1], { HEARSAY_ADVERTISE: `${world.network.subnet}.9.2` })
     await world.until('the setting is named', () => second.reports('HEARSAY_ADVERTISE'))
     await world.until('gossip loses the first', () => second.saw('fail', 'app1'))
-    // The first decides nothing while its gossip lists the second, so no job needs to run yet.
     const tries = () => world.history.of('tried').filter(({ who }) => who === second.name).length
     const goal = tries() + 20
     await world.until('the second tries more jobs', () => tries() >= goal)

@@ -3,7 +3,11 @@ import { rmSync } from 'node:fs'
 import type { Host } from '../../support/index.ts'
 import type { Scenario } from './world.ts'
 
-const oneMachine = { HEARSAY_JOIN: undefined, HEARSAY_KEY: undefined }
+const oneMachine = {
+  HEARSAY_JOIN: undefined,
+  HEARSAY_KEY: undefined,
+  HEARSAY_COORDINATOR: undefined,
+}
 
 /** Gives the host a private address that comes first, and leads to no peer. */
 function addDecoyAddress(host: Host, index: number): void {
@@ -141,7 +145,7 @@ export const platforms: Record<string, Scenario> = {
   'the temporary folder is cleaned': async (world) => {
     const [host] = world.hosts(1)
     await world.deploy([host], oneMachine)
-    rmSync(host.folder, { recursive: true, maxRetries: 5 })
+    rmSync(world.network.volume, { recursive: true, maxRetries: 5 })
     await world.deploy([host], oneMachine)
   },
 

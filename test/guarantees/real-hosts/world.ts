@@ -9,7 +9,7 @@ type Condition = () => boolean | Promise<boolean>
 /** Below `bootstrapTimeoutMs`, so that a process cannot pass by giving up on the others. */
 const PATIENCE_MS = 50_000
 
-/** The processes of one application on a network. */
+/** The processes of one application on a network. Their hosts share the file that decides claims. */
 export class World {
   readonly history = new History()
   readonly network: Network
@@ -45,7 +45,8 @@ export class World {
     wrapper: readonly string[] = [],
   ): Promise<Replica> {
     const name = `app${this.replicas.length + 1}`
-    const replica = new Replica(name, host, this.history, variables, wrapper)
+    const env = { ...this.network.sharedDefaultFile, ...variables }
+    const replica = new Replica(name, host, this.history, env, wrapper)
     this.replicas.push(replica)
     return replica.loaded()
   }

@@ -1,6 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
-import { startMember, startProgram, until } from '../../support/index.ts'
+import {
+  createNetwork,
+  startMember,
+  startPostgres,
+  startProgram,
+  until,
+} from '../../support/index.ts'
 import { agentOn, createHosts } from './sites.ts'
 
 it.each([
@@ -42,9 +48,13 @@ it('a new process gets a map value of 2.5 MB over 2 Mbit/s', async () => {
 })
 
 it('a process keeps its singleton while it publishes 3 MB to two others over 2 Mbit/s', async () => {
-  const hosts = await createHosts(3)
-  const subscribers = await Promise.all(hosts.slice(1).map((host) => startMember({ host })))
-  const publisher = await startMember({ host: hosts[0] })
+  const network = await createNetwork()
+  const hosts = network.publish(network.hosts(3))
+  // The renewals share the slow line with the messages.
+  const url = (await startPostgres()).url.replace('127.0.0.1', network.gateway)
+  const start = (host) => startMember({ host, env: { HEARSAY_COORDINATOR: url } })
+  const subscribers = await Promise.all(hosts.slice(1).map(start))
+  const publisher = await start(hosts[0])
   await publisher.run(async (cluster) => {
     await cluster.ready({ members: 3 })
     globalThis.lease = await new Promise((runs) => {

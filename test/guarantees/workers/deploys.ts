@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { createNetwork, type Host, Process, startPostgres } from '../../support/index.ts'
 
-export const STORES = ['PostgreSQL', 'the vote'] as const
+export const STORES = ['PostgreSQL', 'SQLite'] as const
 
 const PROGRAM = join(import.meta.dirname, 'worker.mjs')
 const QUEUES = ['mail', 'invoices', 'exports']
@@ -48,7 +48,8 @@ export async function runDeploys({ store, deploys, leaseMs }: Options): Promise<
   const network = await createNetwork()
   const postgres = store === 'PostgreSQL' ? await startPostgres() : undefined
   const env = {
-    HEARSAY_COORDINATOR: postgres?.url.replace('127.0.0.1', network.gateway),
+    ...network.sharedFile,
+    ...(postgres && { HEARSAY_COORDINATOR: postgres.url.replace('127.0.0.1', network.gateway) }),
     HEARSAY_LEASE_MS: leaseMs?.toString(),
   }
   const workers: Worker[] = []

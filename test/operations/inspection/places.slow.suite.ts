@@ -11,6 +11,7 @@ import {
   hearsayOf,
   Process,
   startMember,
+  startPostgres,
   temporaryFolder,
   until,
 } from '../../support/index.ts'
@@ -37,9 +38,11 @@ it('an inspection command skips a dead address, reads a member of the last relea
   const network = await createNetwork()
   const [dead, here, there] = network.hosts(3)
   network.publish([here, there])
+  const url = (await startPostgres()).url.replace('127.0.0.1', network.gateway)
+  const env = { HEARSAY_COORDINATOR: url }
   const members = [
-    await startMember({ host: here }),
-    await startMember({ host: there, checkout, options: { name: 'old' } }),
+    await startMember({ host: here, env }),
+    await startMember({ host: there, env, checkout, options: { name: 'old' } }),
   ]
   const holder = await members[0].run(holdImport, 2)
   dead.drop()

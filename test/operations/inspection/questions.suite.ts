@@ -14,7 +14,11 @@ import { holdImport, shellOn } from './shell.ts'
 it('the inspection commands work without an agent, and leave no trace in the cluster', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
-  const envOf = (index: number) => ({ HEARSAY_NAME: `shop-${index}`, HEARSAY_BIND: '0.0.0.0:7000' })
+  const envOf = (index: number) => ({
+    ...network.sharedFile,
+    HEARSAY_NAME: `shop-${index}`,
+    HEARSAY_BIND: '0.0.0.0:7000',
+  })
   const shops = await Promise.all(
     hosts.map((host, index) =>
       startProgram(new URL('shop.mjs', import.meta.url), { host, env: envOf(index) }),
@@ -40,7 +44,6 @@ it('the inspection commands work without an agent, and leave no trace in the clu
   ])
   const home = await first.call('where', 'room-7')
   await first.call('hang', 'room-7')
-  const epoch = await until('all three vote', () => first.call('epoch'))
   const seen = shops.map(({ events }) => events.length)
 
   expect(await rows('locks', 'invoice:')).toEqual([
@@ -91,7 +94,6 @@ it('the inspection commands work without an agent, and leave no trace in the clu
     expect([count('fail'), count('rebalance')]).toEqual([0, 0])
     expect(count('join')).toBeGreaterThan(5)
   }
-  expect(await first.call('epoch')).toBe(epoch)
 
   await third.kill()
   await Promise.all([first, second].map((shop) => shop.event({ type: 'fail', name: 'shop-2' })))

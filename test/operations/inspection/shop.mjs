@@ -66,10 +66,3 @@ export function schedule(job, outcome) {
     cron.schedule('* * * * * *', work, { ...options, maxExecutions: 1 })
   })
 }
-
-/** The number of the vote's current epoch, once it has three acceptors. No public call tells it. */
-export function epoch() {
-  const { features } = globalThis[Symbol.for('hearsay.internals')].get(cluster).node
-  const { current } = [...features.values()].find(({ driver }) => driver).driver.machine.epochs
-  return current?.acceptors.length === 3 && current.number
-}

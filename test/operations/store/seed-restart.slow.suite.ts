@@ -7,9 +7,11 @@ const claim = (cluster) => cluster.claim('job', { ttlMs: 3_600_000, timeoutMs: 6
 it.for(['SIGTERM', 'SIGKILL'] as const)(
   'two processes keep their maps and claims through a rolling restart that stops the seed process with %s',
   async (signal) => {
-    const [first, second] = (await createNetwork()).hosts(2)
+    const network = await createNetwork()
+    const [first, second] = network.hosts(2)
+    const env = { ...network.sharedDefaultFile, HEARSAY_JOIN: first.address }
     const start = async (host) => {
-      const member = await startMember({ host, env: { HEARSAY_JOIN: first.address } })
+      const member = await startMember({ host, env })
       await expect.poll(() => member.run((cluster) => cluster.health().ready)).toBe(true)
       return member
     }

@@ -7,11 +7,14 @@ import { Process } from '../../support/process.ts'
 import { untilNone } from '../../support/until.ts'
 
 /** Starts a process that ends with the test. It writes to a file, since pipes fail under Wine. */
-export function start(test: TestContext, folder: string, command: string[]) {
+export function start(test: TestContext, folder: string, command: string[], variables = {}) {
   const log = join(folder, `${randomUUID()}.log`)
   writeFileSync(log, '')
   const toFile = ['sh', '-c', 'exec "$@" <"$0" >>"$0" 2>&1', log]
-  const started = new Process([...toFile, ...command], { cwd: folder, env: process.env })
+  const started = new Process([...toFile, ...command], {
+    cwd: folder,
+    env: { ...process.env, ...variables },
+  })
   const output = () => readFileSync(log, 'utf8')
   const kill = () => started.kill()
   test.after(kill)
@@ -32,7 +35,9 @@ export async function readmeProgramWorks(test: TestContext, folder: string, node
   )
   const minute = () => Math.floor(Date.now() / 60_000)
   const firstMinute = minute()
-  const runs = [1, 2, 3].map(() => start(test, folder, [...node, 'hello.mjs']))
+  // An earlier run may have claimed this minute's report.
+  const env = { HEARSAY_LABEL: randomUUID() }
+  const runs = [1, 2, 3].map(() => start(test, folder, [...node, 'hello.mjs'], env))
   for (const { until } of runs) {
     await until((text) => new Set(text.match(/\S+ says hello/g)).size === 3)
   }
