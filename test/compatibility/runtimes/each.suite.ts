@@ -1,12 +1,13 @@
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { run, temporaryFolder } from '../../support/index.ts'
 import { commandOf, QUIET, RUNTIMES } from './runtimes.ts'
 
 describe.for(RUNTIMES)('on %s', (runtime) => {
-  const runFixture = async (file: string, argument: string) => {
+  const runFixture = async (file: string, argument: string, env = {}) => {
     const program = join(import.meta.dirname, 'fixtures', file)
-    return run([...(await commandOf(runtime)), program, argument], { env: QUIET })
+    return run([...(await commandOf(runtime)), program, argument], { env: { ...QUIET, ...env } })
   }
   const contexts = (outside: string | null) => ({
     type: 'seen',
@@ -23,6 +24,22 @@ describe.for(RUNTIMES)('on %s', (runtime) => {
     const seen = JSON.parse(await runFixture('context.mjs', 'late'))
     expect(seen).toEqual(contexts(isNode ? null : 'first'))
   })
+
+  it.for(['default', 'named'])(
+    'processes share claims and a lock through the %s file',
+    async (kind) => {
+      const folder = temporaryFolder()
+      const env = {
+        TMPDIR: folder,
+        HEARSAY_COORDINATOR: kind === 'named' ? `sqlite:${folder}/leases` : undefined,
+      }
+      const start = async () => JSON.parse(await runFixture('claims.mjs', folder, env)).won
+      const won = (await Promise.all([start(), start(), start()])).flat()
+      expect(won.sort((one, other) => one - other)).toEqual([...Array(200).keys()])
+      expect(await start()).toEqual([])
+      expect(readFileSync(join(folder, 'turns'), 'utf8')).toBe('in;out;'.repeat(20))
+    },
+  )
 
   it('a short program works, and exits by itself', async () => {
     expect(await runFixture('short-program.mjs', temporaryFolder())).toBe('done')

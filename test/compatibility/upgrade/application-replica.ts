@@ -4,6 +4,8 @@ import { envOf, Replica } from './replica.ts'
 
 export interface ApplicationOptions {
   readonly postgresUrl?: string
+  /** Whether the two releases decide claims in different stores. */
+  readonly mayDiffer?: boolean
 }
 
 export class ApplicationReplica extends Replica {
@@ -32,13 +34,13 @@ export class ApplicationReplica extends Replica {
     return this.process.call('contents')
   }
 
-  missingWork(recent: Event[], peers: string[]) {
+  missingWork(recent: Event[], peers: string[], getsLocks: boolean) {
     return [
       ...this.lacks(recent, 'deleted'),
       ...this.lacks(recent, 'heard', peers),
       ...this.lacks(recent, 'answered', peers),
       ...this.lacks(recent, 'present', peers),
-      ...this.lacks(recent, 'locked'),
+      ...(getsLocks ? this.lacks(recent, 'locked') : []),
       ...this.missingObjectWork(recent, peers),
       ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
       ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),

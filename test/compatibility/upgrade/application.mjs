@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { useObjects, useStreams } from './objects-and-streams.mjs'
 
-const { checkout, name, join, postgresUrl } = JSON.parse(process.argv[2])
+const { checkout, name, join, postgresUrl, mayDiffer } = JSON.parse(process.argv[2])
 const load = createRequire(`${checkout}/packages/toolkit/package.json`)
 const { joinCluster } = load('hearsay')
 const report = (type, fields) => console.log(JSON.stringify({ type, ...fields }))
@@ -110,7 +110,7 @@ void Promise.all([
   }),
   repeat(200, async () => {
     for (const { code, message } of cluster.health().reasons) {
-      if (code === 'coordinator-differs') throw new Error(message)
+      if (code === 'coordinator-differs' && !mayDiffer) throw new Error(message)
     }
     for (const { key } of room.list()) report('present', { from: key })
     for (const member of cluster.members) {

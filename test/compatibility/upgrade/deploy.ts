@@ -41,43 +41,60 @@ export const thereAndBack: Rollout[] = [
   { to: 'last', slots: 'cba' },
 ]
 
-/** The oldest processes decide claims, so each direction runs oldest first and newest first. */
+/** Each direction runs with and without a surge, and the way back in both orders of age. */
 export const inEveryOrder: Rollout[] = [
   ...thereAndBack,
   { to: 'head', slots: 'abc', surge: true },
   { to: 'last', slots: 'abc', surge: true },
 ]
 
-/** Starts the slots a, b and c on the last release, rolls them, and checks every promise. */
-export async function deploy(create: Create, rollouts: Rollout[]) {
+/**
+ * Starts the slots a, b and c on the last release, rolls them, and checks every promise.
+ * @param changesStore true if the releases use different stores. A rollout's new processes then get
+ * no claim or lock until the last old one has ended, and the old claims are lost.
+ */
+export async function deploy(create: Create, rollouts: Rollout[], changesStore = false) {
   const checkouts = { head: root, last: await buildLastRelease() }
   const history: Event[] = []
   const running = new Set<Replica>()
+  /** The ids of each store's processes, in the order in which the stores were in use. */
+  const stores: string[][] = [[]]
+  const waiting = new Set<string>()
+  /** The refusals of claims whose process was waiting for its store's turn. */
+  const excused = new Set<Event>()
   const start = async (slot: string, version: Version) => {
     const join = [...running].map(({ gossip }) => gossip)
     const label = `${version}-${only(history, 'started').length}`
     const replica = create(slot, label, history, checkouts[version], join)
+    stores.at(-1).push(replica.id)
+    if (stores.length > 1) waiting.add(replica.id)
     await replica.start()
     running.add(replica)
   }
   for (const slot of 'abc') await start(slot, 'last')
-  await allWork([...running], history)
+  await allWork([...running], history, waiting)
   for (const { to, slots, surge } of rollouts) {
+    const since = history.length
+    if (changesStore) stores.push([])
     for (const slot of slots) {
       const replaced = [...running].find(({ id }) => id.startsWith(slot))
       if (surge) await start(slot, to)
       running.delete(replaced)
       await replaced.stop()
       if (!surge) await start(slot, to)
-      await allWork([...running], history)
+      if (slot === slots.at(-1)) waiting.clear()
+      await allWork([...running], history, waiting)
+    }
+    for (const refusal of changesStore ? only(history.slice(since), 'refused') : []) {
+      if (stores.at(-1).includes(refusal.by)) excused.add(refusal)
     }
     await allHaveTheKeys([...running], history)
   }
   // The winner of the latest job may not have reported yet.
-  await untilNone(() => lostJobs(history))
+  await untilNone(() => lostJobs(history.filter((event) => !excused.has(event))))
   await untilNone(() => wrongCalls(history))
   expect([
-    ...doubledClaims(history),
+    ...stores.flatMap((ids) => doubledClaims(history.filter(({ by }) => ids.includes(by)))),
     ...overlaps(history, 'singleton'),
     ...overlaps(history, 'locked'),
     ...overlaps(history, 'hosted'),
@@ -87,10 +104,12 @@ export async function deploy(create: Create, rollouts: Rollout[]) {
 }
 
 /** A cluster that does nothing breaks no promise, so every step must show new work. */
-async function allWork(replicas: Replica[], history: Event[]) {
+async function allWork(replicas: Replica[], history: Event[], waiting: Set<string>) {
   const since = history.length
   const ids = replicas.map(({ id }) => id)
-  await untilNone(() => replicas.flatMap((each) => each.missingWork(history.slice(since), ids)))
+  await untilNone(() =>
+    replicas.flatMap((each) => each.missingWork(history.slice(since), ids, !waiting.has(each.id))),
+  )
   await untilNone(() => silentHoles(history))
 }
 

@@ -4,8 +4,8 @@ import { startPostgres } from '../../support/index.ts'
 import { agents, applications, deploy, inEveryOrder, thereAndBack } from './deploy.ts'
 
 describe.concurrent('A rolling deploy from the last release', () => {
-  it('works for an application whose processes grant leases themselves', () =>
-    deploy(applications(), inEveryOrder))
+  it('works for an application on one host, which moves from the vote to the file and back', () =>
+    deploy(applications({ mayDiffer: true }), inEveryOrder, true))
 
   it('works for an application with a coordinator', async () => {
     const { url } = await startPostgres()

@@ -2,14 +2,16 @@
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
 
-const { checkout, postgres, kubernetes } = JSON.parse(process.argv[2])
+const { checkout, postgres, kubernetes, sqlite } = JSON.parse(process.argv[2])
 const load = createRequire(`${checkout}/packages/toolkit/package.json`)
 const leaseMs = 3_600_000
-const coordinator = postgres
-  ? load('hearsay/postgres').postgres(postgres, { leaseMs })
-  : load('hearsay/kubernetes').kubernetes({ ...kubernetes, leaseMs })
+const coordinator =
+  sqlite ??
+  (postgres
+    ? load('hearsay/postgres').postgres(postgres, { leaseMs })
+    : load('hearsay/kubernetes').kubernetes({ ...kubernetes, leaseMs }))
 const bind = { host: '127.0.0.1', port: 0 }
-const cluster = await load('hearsay').joinCluster({ app: 'café', bind, coordinator })
+const cluster = await load('hearsay').joinCluster({ app: 'café', bind, coordinator, leaseMs })
 
 export const claim = (key, ttlMs = 60_000) => cluster.claim(key, { ttlMs })
 

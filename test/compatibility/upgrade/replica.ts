@@ -28,8 +28,11 @@ export abstract class Replica {
 
   abstract start(): Promise<void>
   abstract contents(): Promise<Record<string, string>>
-  /** Returns the work that this process has not done with its peers in `recent`. */
-  abstract missingWork(recent: Event[], peers: string[]): string[]
+  /**
+   * Returns the work that this process has not done with its peers in `recent`.
+   * @param getsLocks false while the process waits for the users of another store to end
+   */
+  abstract missingWork(recent: Event[], peers: string[], getsLocks: boolean): string[]
 
   async stop(): Promise<void> {
     this.record({ type: 'stopping' })

@@ -13,16 +13,8 @@ import {
   temporaryFolder,
 } from '../../support/index.ts'
 import { buildLastRelease } from './release.ts'
-import {
-  type Access,
-  CLAIMS,
-  fixtureOf,
-  KEYS,
-  LEASES_PATH,
-  readRecord,
-  releasesWith,
-  startHolder,
-} from './stored.ts'
+import { type Access, fixtureOf, KEYS, LEASES_PATH, readRecord, releasesWith } from './stored.ts'
+import { expectLeases } from './stored-leases.ts'
 
 let kubernetes: Awaited<ReturnType<typeof startKubernetes>>
 beforeAll(async () => {
@@ -117,18 +109,4 @@ function entriesOf(exported: string) {
   return lines
     .map((line) => JSON.parse(line))
     .map(({ key, base64, expiresAt }) => [key, base64, expiresAt])
-}
-
-/** Each refusal stands beside a new name that is granted, so a coordinator that is away fails. */
-async function expectLeases(coordinator: Access) {
-  const holder = await startHolder(coordinator)
-  expect(await holder.call('claim', 'new')).toBe(true)
-  for (const key of CLAIMS) expect(await holder.call('claim', key)).toBe(false)
-  await holder.call('singleton', 'outbox')
-  await holder.call('singleton', 'new')
-  await holder.event({ type: 'running', name: 'new' })
-  expect(await holder.call('tryLock', 'held')).toBeUndefined()
-  expect(await holder.call('tryLock', 'released')).toBeTypeOf('bigint')
-  expect(holder.events).toEqual([{ type: 'running', name: 'new' }])
-  return holder
 }

@@ -25,6 +25,7 @@ export function releasesWith(name: string): string[] {
 export interface Access {
   readonly postgres?: string
   readonly kubernetes?: object
+  readonly sqlite?: string
 }
 
 export function startHolder(coordinator: Access, checkout = root) {

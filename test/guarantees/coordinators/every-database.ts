@@ -5,6 +5,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { defer, Process, root, startAgent } from '../../support/index.ts'
 import { keepsPromises } from '../promises/on-engine.ts'
 import { coordinatorAt, openApplicationClient } from './clients.ts'
+import { engineAt } from './engines.ts'
 import { countUnderFaults, countWithoutFence } from './increments.ts'
 import { testLeaseLengths } from './lease-lengths.ts'
 import type { LocalServer } from './local-server.ts'
@@ -57,17 +58,29 @@ export async function checkFailover(url: string, failOver: () => Promise<unknown
   expect(replicas.map(({ stderr }) => stderr).join()).not.toContain('same database')
 }
 
+type Store = Pick<LocalServer, 'url' | 'newDatabase'>
+
+/**
+ * The tests that need neither a server nor `fence`, so the SQLite file passes them too.
+ * @param engine as messages name it
+ */
+export function testCoordinator(engine: string, store: () => Store, batch = 5_000) {
+  describe(`the ${engine} coordinator, as a lease store,`, () => {
+    conforms(() => engineAt(store().url, { leaseMs: 5_000 }))
+  })
+  describe(`with the ${engine} coordinator, the guarantees in the guides hold:`, () =>
+    keepsPromises(() => engineAt(store().url)))
+  describe(`a lease from the ${engine} coordinator`, () =>
+    testLeaseLengths(() => store().url, engine !== 'SQLite'))
+  describe(`the ${engine} coordinator`, () => testConnection(store, batch))
+}
+
 /** @param engine as messages name it */
 export function testDatabase(engine: string, server: () => LocalServer, sizes = {}) {
   const { increments, batch } = { increments: 1_000, batch: 5_000, ...sizes }
-  describe(`the ${engine} coordinator, as a lease store,`, () => {
-    conforms(() => coordinatorAt(server().url, { leaseMs: 5_000 }))
-  })
-  describe(`with the ${engine} coordinator, the guarantees in the guides hold:`, () =>
-    keepsPromises(() => coordinatorAt(server().url)))
-  describe(`a lease from the ${engine} coordinator`, () => testLeaseLengths(() => server().url))
+  testCoordinator(engine, server, batch)
   describe('fence()', () => testFence(server))
-  describe(`the ${engine} coordinator`, () => testConnection(engine, server, batch))
+  describe(`the ${engine} coordinator`, () => testServer(engine, server))
   describe(`a cluster that uses the ${engine} coordinator`, () =>
     testCluster(engine, server, increments))
 }
@@ -118,12 +131,12 @@ function testFence(server: () => LocalServer) {
   })
 }
 
-function testConnection(engine: string, server: () => LocalServer, batch: number) {
+function testConnection(store: () => Store, batch: number) {
   it('lets 8 processes start at once on an empty database, without a warning', async () => {
-    const [url, warn, ids] = [await server().newDatabase(), vi.fn(), new Set()]
+    const [url, warn, ids] = [await store().newDatabase(), vi.fn(), new Set()]
     const results = await Promise.all(
       Array.from({ length: 8 }, async (_, index) => {
-        const { leases, registry } = await connect(coordinatorAt(url), 'shop', warn)
+        const { leases, registry } = await connect(engineAt(url), 'shop', warn)
         const request = { ...job, holder: String(index), ttlMs: Number.MAX_VALUE }
         ids.add((await registry?.read(never()))?.id)
         return leases.claim(request, never())
@@ -133,7 +146,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
   })
 
   it(`acquires and renews ${batch} leases in one call each`, async () => {
-    const { leases } = await connect(coordinatorAt(await server().newDatabase()))
+    const { leases } = await connect(engineAt(await store().newDatabase()))
     const requests = Array.from({ length: batch }, (_, n) => ({ name: `${n}`, holder: `$${n}` }))
     const take = async () => {
       const grants = await leases.acquire(requests, never())
@@ -149,9 +162,8 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
   })
 
   it('keeps a separate identity record for each application and database', async () => {
-    const open = async (url: string, app: string) =>
-      (await connect(coordinatorAt(url), app)).registry
-    const [url, other] = [await server().newDatabase(), await server().newDatabase()]
+    const open = async (url: string, app: string) => (await connect(engineAt(url), app)).registry
+    const [url, other] = [await store().newDatabase(), await store().newDatabase()]
     const all = [await open(url, 'shop'), await open(url, 'shop'), await open(url, 'Shop')]
     all.push(await open(other, 'shop'))
     const read = () => Promise.all(all.map(async (each) => await each?.read(never())))
@@ -164,7 +176,7 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
   it("lists an application's processes until they withdraw, and warns if two have the same address", async () => {
     const [app, warn] = [unique(), vi.fn()]
     const open = async (name: string) =>
-      (await connect(coordinatorAt(server().url), name, warn)).discovery
+      (await connect(engineAt(store().url), name, warn)).discovery
     const [one, two, stranger] = await Promise.all([app, app, unique()].map(open))
     const at = (host: string, port: number) => ({ name: 'web', host, port, signal: never() })
     const list = async () => (await one.lookup(at('127.0.0.1', 1))).toSorted()
@@ -181,20 +193,32 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
     await expect.poll(warnings).toContain('also advertises 127.0.0.1:1')
   })
 
+  it('does not keep a finished script from exiting', async () => {
+    const program = `const cluster = await (await import('hearsay')).joinCluster({ logger: false })
+      console.log(await Promise.all([1, 2, 3, 4].map((n) => cluster.lock('lock ' + n, () => n))))`
+    const command = [process.execPath, '--input-type=module', '-e', program]
+    const script = new Process(command, { env: appAt(store().url), cwd: root })
+    await expect.poll(() => script.isRunning).toBe(false)
+    expect([await script.ended, script.output.trim()]).toEqual([0, '[ 1, 2, 3, 4 ]'])
+  })
+
+  it('lets an agent find the processes', async () => {
+    const app = appAt(store().url)
+    const replica = await startReplica(1, app)
+    const flags = ['--name', 'agent', '--http', '127.0.0.1:0', '--require-join']
+    const env = { ...app, HEARSAY_JOIN: undefined }
+    const agent = await startAgent(flags, { host: hostOf(2), env })
+    await expect.poll(() => replica.call('members')).toEqual(['agent', replica.name])
+    expect(await agent.stop()).toBe(0)
+  })
+}
+
+function testServer(engine: string, server: () => LocalServer) {
   it('does not reveal the password when its objects are printed with inspect()', async () => {
     const url = server().url.replace(/(:\/\/\w+)@/, '$1:made-up-password@')
     const coordinator = coordinatorAt(url)
     const connection = await connect(coordinator).catch((error: unknown) => error)
     expect(inspect([coordinator, connection], { depth: null })).not.toContain('made-up-password')
-  })
-
-  it('does not keep a finished script from exiting', async () => {
-    const program = `const cluster = await (await import('hearsay')).joinCluster({ logger: false })
-      console.log(await Promise.all([1, 2, 3, 4].map((n) => cluster.lock('lock ' + n, () => n))))`
-    const command = [process.execPath, '--input-type=module', '-e', program]
-    const script = new Process(command, { env: appAt(server().url), cwd: root })
-    await expect.poll(() => script.isRunning).toBe(false)
-    expect([await script.ended, script.output.trim()]).toEqual([0, '[ 1, 2, 3, 4 ]'])
   })
 
   it('can be opened while the database is down, and grants claims once it is back', async () => {
@@ -215,16 +239,6 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
       await server().crash()
       return () => server().start()
     })
-  })
-
-  it('can be found by an agent through the coordinator', async () => {
-    const app = appAt(server().url)
-    const replica = await startReplica(1, app)
-    const flags = ['--name', 'agent', '--http', '127.0.0.1:0', '--require-join']
-    const env = { ...app, HEARSAY_JOIN: undefined }
-    const agent = await startAgent(flags, { host: hostOf(2), env })
-    await expect.poll(() => replica.call('members')).toEqual(['agent', replica.name])
-    expect(await agent.stop()).toBe(0)
   })
 
   it('treats an old snapshot of the database as a different store, even if the snapshot lists no live process', async () => {

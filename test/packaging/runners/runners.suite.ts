@@ -44,7 +44,7 @@ it.for([
   const env = { HAS_DOM: String(name.endsWith('dom')), NO_COLOR: '1' }
   const tests = new Process([node, ...command, 'packages.test.js'], { cwd: projects[age], env })
   expect(await tests.ended).toBe(0)
-  expect(tests.output).toMatch(/(?:Tests:? +|# pass )21\b/)
+  expect(tests.output).toMatch(/(?:Tests:? +|# pass )25\b/)
 })
 
 it('a member joins and closes if the mock timers of node:test were enabled before it loaded', async () => {

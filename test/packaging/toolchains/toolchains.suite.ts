@@ -135,15 +135,19 @@ describe('a process', () => {
     expect(await run([node, ...flags, '--eval', program], options)).toContain('looks for nobody')
   })
 
-  it("finds its neighbour under Node's permission model, with the manual's command", async () => {
+  it("finds its neighbour and shares claims with it under Node's permission model, with the manual's command", async () => {
     const page = readFileSync(join(root, 'docs/guides/toolchains.md'), 'utf8')
     const [command] = /^node --permission[^`]*(?=app\.js)/m.exec(page)
-    const program = `require('hearsay').joinCluster().then((cluster) => {
+    const program = `require('hearsay').joinCluster().then(async (cluster) => {
+      console.log('won', await cluster.claim('report', { ttlMs: 600_000, timeoutMs: 60_000 }))
       setInterval(() => console.log('members', cluster.members.length), 50)
     })`
     const line = `exec ${command.replace('node', '"$0"')} --eval "$1"`
     const both = [1, 2].map(() => new Process(['sh', '-c', line, node, program], { cwd: project }))
     await Promise.all(both.map((each) => each.printed('members 2')))
+    const results = await Promise.all(both.map((each) => each.printed(/^won /)))
+    expect(results.sort()).toEqual(['won false', 'won true'])
+    expect(both.map(({ stderr }) => stderr).join()).not.toContain('hearsay:')
   })
 
   it('names the flags that it lacks for the temporary folder', async () => {
