@@ -66,6 +66,18 @@ describe('on several hosts, a deploy from the vote of 0.16', () => {
     expect([await winnersOf(live, 'after'), await live[0].run(lock)]).toEqual([1, 'ran'])
   })
 
+  it('does not stop the vote if a new process meets the old ones only after `joinCluster` has resolved', async () => {
+    const { network, newHost, live } = await startVoters()
+    const host = newHost()
+    host.drop(`ip saddr != ${network.gateway}`)
+    const fresh = await startMember({ host, env: network.sharedDefaultFile })
+    await fresh.printed('is still joining')
+    host.heal()
+    await untilTogether([...live, fresh])
+    expect([await winnersOf(live, 'job'), await live[0].run(lock)]).toEqual([1, 'ran'])
+    for (const each of live) await expect.poll(() => each.run(codesOf)).toEqual([])
+  })
+
   it('keeps all claims if a coordinator is added on 0.16 first', async () => {
     const { network, newHost, live } = await startVoters()
     const url = (await startPostgres()).url.replace('127.0.0.1', network.gateway)
@@ -104,7 +116,7 @@ it.for([
   ['the file', 'PostgreSQL'],
   ['PostgreSQL', 'the file'],
 ])(
-  'on one host, a rolling deploy from %s to %s grants only in the old store until its last process has ended',
+  'on one host, a rolling deploy from %s to %s grants nothing in the new store until the last old process has ended',
   async ([from, to]) => {
     const usesPostgres = [from, to].includes('PostgreSQL')
     const url = usesPostgres ? (await startPostgres()).url : undefined
@@ -127,7 +139,9 @@ it.for([
       const key = `beside ${old.length}`
       for (const each of fresh) expect(await each.run(tryClaim, key)).toBe(false)
       await expect(fresh[0].run(lock, 1_000)).rejects.toMatchObject({ code: 'ERR_TIMEOUT' })
-      expect([await winnersOf(old, key), await old[0].run(lock)]).toEqual([1, 'ran'])
+      // In a rollback, the file's users also stop granting as soon as they meet a voter.
+      if (to.includes('0.16')) expect(await winnersOf(old, key)).toBe(0)
+      else expect([await winnersOf(old, key), await old[0].run(lock)]).toEqual([1, 'ran'])
       await old.shift().stop()
     }
     await untilTogether(fresh)
