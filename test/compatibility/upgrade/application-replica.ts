@@ -1,6 +1,6 @@
 import { Program } from '../../support/index.ts'
 import { type Event, only, type Report } from './history.ts'
-import { envOf, Replica } from './replica.ts'
+import { envOf, type Granted, Replica } from './replica.ts'
 
 export interface ApplicationOptions {
   readonly postgresUrl?: string
@@ -34,26 +34,27 @@ export class ApplicationReplica extends Replica {
     return this.process.call('contents')
   }
 
-  missingWork(recent: Event[], peers: string[], getsLocks: boolean) {
+  missingWork(recent: Event[], peers: string[], granted: Granted) {
+    // Finished streams move on in a deploy, so those of replaced processes can still be read.
+    const everyone = only(this.history, 'started').map(({ by }) => by)
     return [
       ...this.lacks(recent, 'deleted'),
       ...this.lacks(recent, 'heard', peers),
       ...this.lacks(recent, 'answered', peers),
       ...this.lacks(recent, 'present', peers),
-      ...(getsLocks ? this.lacks(recent, 'locked') : []),
-      ...this.missingObjectWork(recent, peers),
-      ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
-      ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),
+      ...this.lacks(recent, 'streamed', peers),
+      ...this.lacks(recent, 'kept', everyone),
+      ...(granted === 'to all' ? this.lacks(recent, 'locked') : []),
+      ...(granted === 'to none' ? [] : this.missingClusterWork(recent)),
     ]
   }
 
-  private missingObjectWork(recent: Event[], peers: string[]) {
-    // Finished streams move on in a deploy, so those of replaced processes can still be read.
-    const everyone = only(this.history, 'started').map(({ by }) => by)
+  /** The work that needs a claim or lease at any one process. */
+  private missingClusterWork(recent: Event[]) {
     return [
       ...this.lacks(recent, 'called'),
-      ...this.lacks(recent, 'streamed', peers),
-      ...this.lacks(recent, 'kept', everyone),
+      ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
+      ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),
     ]
   }
 }

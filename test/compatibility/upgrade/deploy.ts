@@ -15,7 +15,7 @@ import {
   wrongKeys,
 } from './history.ts'
 import { buildLastRelease } from './release.ts'
-import type { Replica } from './replica.ts'
+import type { Granted, Replica } from './replica.ts'
 
 type Version = 'last' | 'head'
 type Create = (slot: string, label: string, ...rest: [Event[], string, string[]]) => Replica
@@ -51,7 +51,8 @@ export const inEveryOrder: Rollout[] = [
 /**
  * Starts the slots a, b and c on the last release, rolls them, and checks every promise.
  * @param changesStore true if the releases use different stores. A rollout's new processes then get
- * no claim or lock until the last old one has ended, and the old claims are lost.
+ * no claim or lock until the last old one has ended, and the old claims are lost. In a rollback,
+ * the old processes get none either.
  */
 export async function deploy(create: Create, rollouts: Rollout[], changesStore = false) {
   const checkouts = { head: root, last: await buildLastRelease() }
@@ -59,34 +60,36 @@ export async function deploy(create: Create, rollouts: Rollout[], changesStore =
   const running = new Set<Replica>()
   /** The ids of each store's processes, in the order in which the stores were in use. */
   const stores: string[][] = [[]]
-  const waiting = new Set<string>()
-  /** The refusals of claims whose process was waiting for its store's turn. */
+  /** The refusals of claims that the move between the stores explains. */
   const excused = new Set<Event>()
   const start = async (slot: string, version: Version) => {
     const join = [...running].map(({ gossip }) => gossip)
     const label = `${version}-${only(history, 'started').length}`
     const replica = create(slot, label, history, checkouts[version], join)
     stores.at(-1).push(replica.id)
-    if (stores.length > 1) waiting.add(replica.id)
     await replica.start()
     running.add(replica)
   }
   for (const slot of 'abc') await start(slot, 'last')
-  await allWork([...running], history, waiting)
+  await allWork([...running], history, () => 'to all')
   for (const { to, slots, surge } of rollouts) {
     const since = history.length
     if (changesStore) stores.push([])
+    const whileMixed = (id: string): Granted => {
+      if (!changesStore) return 'to all'
+      if (to === 'last') return 'to none'
+      return stores.at(-1).includes(id) ? 'to others' : 'to all'
+    }
     for (const slot of slots) {
       const replaced = [...running].find(({ id }) => id.startsWith(slot))
       if (surge) await start(slot, to)
       running.delete(replaced)
       await replaced.stop()
       if (!surge) await start(slot, to)
-      if (slot === slots.at(-1)) waiting.clear()
-      await allWork([...running], history, waiting)
+      await allWork([...running], history, slot === slots.at(-1) ? () => 'to all' : whileMixed)
     }
-    for (const refusal of changesStore ? only(history.slice(since), 'refused') : []) {
-      if (stores.at(-1).includes(refusal.by)) excused.add(refusal)
+    for (const refusal of only(history.slice(since), 'refused')) {
+      if (whileMixed(refusal.by) !== 'to all') excused.add(refusal)
     }
     await allHaveTheKeys([...running], history)
   }
@@ -104,11 +107,11 @@ export async function deploy(create: Create, rollouts: Rollout[], changesStore =
 }
 
 /** A cluster that does nothing breaks no promise, so every step must show new work. */
-async function allWork(replicas: Replica[], history: Event[], waiting: Set<string>) {
+async function allWork(replicas: Replica[], history: Event[], grantedAt: (id: string) => Granted) {
   const since = history.length
   const ids = replicas.map(({ id }) => id)
   await untilNone(() =>
-    replicas.flatMap((each) => each.missingWork(history.slice(since), ids, !waiting.has(each.id))),
+    replicas.flatMap((each) => each.missingWork(history.slice(since), ids, grantedAt(each.id))),
   )
   await untilNone(() => silentHoles(history))
 }

@@ -2,6 +2,9 @@ import { randomBytes } from 'node:crypto'
 import type { Process } from '../../support/index.ts'
 import type { Event, Report } from './history.ts'
 
+/** Which processes get claims and leases, as one process sees it while two stores are in use. */
+export type Granted = 'to all' | 'to others' | 'to none'
+
 const keys = new WeakMap<Event[], string>()
 
 /**
@@ -28,11 +31,8 @@ export abstract class Replica {
 
   abstract start(): Promise<void>
   abstract contents(): Promise<Record<string, string>>
-  /**
-   * Returns the work that this process has not done with its peers in `recent`.
-   * @param getsLocks false while the process waits for the users of another store to end
-   */
-  abstract missingWork(recent: Event[], peers: string[], getsLocks: boolean): string[]
+  /** Returns the work that this process has not done with its peers in `recent`. */
+  abstract missingWork(recent: Event[], peers: string[], granted: Granted): string[]
 
   async stop(): Promise<void> {
     this.record({ type: 'stopping' })
