@@ -66,6 +66,9 @@ async function claim(job) {
   report(isWon ? 'claimed' : 'refused', { key })
 }
 
+// In a rollback no process gets the lock, and a call without a limit would keep this one from ending.
+const lockOptions = mayDiffer ? { timeoutMs: 3_000 } : {}
+
 async function holdLock({ signal, token }) {
   const sinceMs = nowMs()
   await sleep(10)
@@ -91,7 +94,7 @@ void Promise.all([
   }),
   // Earlier processes won these, so the claims must have been handed on from release to release.
   repeat(50, claim),
-  repeat(20, () => cluster.lock('ledger', holdLock).catch(tolerate)),
+  repeat(20, () => cluster.lock('ledger', holdLock, lockOptions).catch(tolerate)),
   // One turn has messages of several topics, since they may share a frame.
   repeat(40, async (round) => {
     const number = 2 * round

@@ -55,7 +55,10 @@ export function useStreams({ cluster, report, repeat, tolerate, isStopping }) {
     report(type, { from })
   }
 
-  started.subscribe((number, { from }) => void read('streamed', from, number).catch(tolerate))
+  started.subscribe((number, { from }) => {
+    // On a busy machine the reads overlap, and would keep a stopping process alive.
+    if (!isStopping()) void read('streamed', from, number).catch(tolerate)
+  })
   return Promise.all([
     repeat(300, async (number) => {
       await streams.start(`${name} ${number}`, produce)
