@@ -59,10 +59,12 @@ describe.each(['the default store', 'a coordinator'])('a new process with %s', (
 
   it('gets a free lock only when the last voter has left, and then without a further lease', async () => {
     const { world, voters, lock } = await withVoters(2)
-    const granted = lock(await world.join(optionsIn(world)))
+    const newcomer = await world.join(optionsIn(world))
+    const granted = lock(newcomer)
     await voters[0].stop()
     await world.advance(2 * DEFAULT_LEASE_MS)
     expect(granted.at).toBeUndefined()
+    expect(newcomer.warnings.filter((text) => text.includes('stopped voting'))).toHaveLength(1)
     await voters[1].stop()
     await world.advance(2_000)
     expect(granted.at).toBeDefined()
