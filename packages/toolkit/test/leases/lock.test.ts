@@ -189,7 +189,7 @@ it.each([1, 40, 150])(
   },
 )
 
-it('taking a free lock needs at most four socket writes, and handing over a contended lock needs about eight', {
+it('taking a free lock needs at most four socket writes, and handing over a contended lock needs about four', {
   tags: 'slow',
 }, async () => {
   const { all } = await deploy(5)
@@ -203,5 +203,5 @@ it('taking a free lock needs at most four socket writes, and handing over a cont
     return (writes() - before) / (100 * contenders.length)
   }
   expect(await writesPerTurn([all[4]])).toBeLessThanOrEqual(4)
-  expect(await writesPerTurn([all[3], all[4]])).toBeLessThan(8.5)
+  expect(await writesPerTurn([all[3], all[4]])).toBeLessThan(4.5)
 })
