@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { parseJsonInput, readInputFile } from '@hearsay/input'
 import { encodingOf, unknownEncoding } from '@hearsay/memberlist/internal'
 
@@ -15,7 +15,7 @@ export interface App {
   /**
    * The nearest folder with `.git`. Without one, it is the folder of the package.json that supplied
    * `name`, or else the starting folder. Processes that discover each other on one machine form a
-   * separate cluster for each checkout.
+   * separate cluster for each checkout. The release folders of a deploy tool count as one.
    */
   readonly checkout: string
   /**
@@ -40,9 +40,22 @@ export function findApp(folder: string): App {
       }
       if (name !== undefined) packageFolder = each
     }
-    if (exists(join(each, '.git'))) return { name, problem, checkout: each }
+    if (exists(join(each, '.git'))) return { name, problem, checkout: acrossReleases(each) }
   }
-  return { name, problem, checkout: packageFolder ?? folder }
+  return { name, problem, checkout: acrossReleases(packageFolder ?? folder) }
+}
+
+/**
+ * Capistrano and similar tools put each deploy in `releases/NAME`, and point the link `current` at
+ * it. The processes of two releases must meet, or both would run every job during a reload.
+ */
+function acrossReleases(checkout: string): string {
+  for (const release of upwards(checkout)) {
+    const current = join(release, '../../current')
+    if (basename(dirname(release)) !== 'releases' || !exists(current)) continue
+    return join(current, relative(release, checkout))
+  }
+  return checkout
 }
 
 /**

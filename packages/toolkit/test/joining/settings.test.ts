@@ -36,6 +36,22 @@ describe('app detection', () => {
     expect(findApp(shop)).toEqual({ name: 'shop', checkout: shop })
   })
 
+  it.each([
+    ['a package', '', ''],
+    ['a clone', '.git', ''],
+    ['a package in a workspace', '', 'apps/web'],
+  ])('treats the release folders beside `current` as one checkout, for %s', (name, git, path) => {
+    const checkoutOf = (release: string) => {
+      folder(join(name, release, git))
+      return findApp(folder(join(name, release, path), { 'package.json': '{ "name": "a" }' }))
+        .checkout
+    }
+    expect(checkoutOf('releases/1')).not.toBe(checkoutOf('releases/2'))
+    folder(join(name, 'current'))
+    expect(checkoutOf('releases/1')).toBe(checkoutOf('releases/2'))
+    expect(checkoutOf('branches/1')).not.toBe(checkoutOf('branches/2'))
+  })
+
   it('requires the app name as an option if there is no package.json', () => {
     expect(() => clusterSettings({}, {}, folder('bare'))).toThrow("joinCluster({ app: 'shop' })")
     expect(clusterSettings({ app: 'a' }, {}, folder('bare')).app).toBe('a')
