@@ -5,16 +5,15 @@ import { expect, it } from 'vitest'
 import { createNetwork, startMember, temporaryFolder, until } from '../../support/index.ts'
 
 it.each(['intact', 'cut', 'reset'])(
-  "when a lock holder exits, the next process gets the lock only after the holder's last write, but long before the lease expires (connections: %s)",
+  "when a lock holder exits, the next process gets the lock only after the holder's last write, and before the lease expires unless the links are cut (connections: %s)",
   async (links) => {
     const network = await createNetwork()
     const hosts = network.publish(network.hosts(3))
     const file = join(temporaryFolder(), 'writes')
+    // Without a link, the holder cannot ask the others to release its lease, which has to run out.
+    const env = { ...network.sharedFile, HEARSAY_LEASE_MS: links === 'cut' ? '8000' : '60000' }
     const all = []
-    for (const host of hosts)
-      all.push(
-        await startMember({ host, env: { ...network.sharedFile, HEARSAY_LEASE_MS: '60000' } }),
-      )
+    for (const host of hosts) all.push(await startMember({ host, env }))
     await Promise.all(all.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
     const [waiter, , holder] = all
     await holder.run((cluster, file) => {
