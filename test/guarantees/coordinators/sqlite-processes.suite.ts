@@ -118,7 +118,7 @@ describe.for(['default', 'named'])('with the %s file,', (kind) => {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, endsAt - performance.now())
       }
       await new Promise(setImmediate)
-      return await Promise.race([globalThis.abortedAt, 'held'])
+      return await Promise.race([globalThis.abortedAt, Promise.resolve('held')])
     })
     expect(outcome).toBe('held')
     for (const each of others) expect(await each.run(() => globalThis.won)).toBeGreaterThan(100)
