@@ -72,9 +72,11 @@ const uses = {
   'a presence key that is cut out of a long text': using((cluster) =>
     cluster.presence('load').track(cutOut()),
   ),
-  'a claim whose name is cut out of a long text': using((cluster) =>
-    cluster.claim(cutOut(), { ttlMs: 600_000 }),
-  ),
+  'a claim whose name is cut out of a long text': {
+    ...using((cluster) => cluster.claim(cutOut(), { ttlMs: 600_000 })),
+    // The simulated pool's timers would keep every call in the test's heap for 10 s.
+    isUnpooled: true,
+  },
   'a lock whose name is cut out of a long text': using((cluster) => cluster.lock(cutOut(), never)),
   'a singleton whose name is cut out of a long text': using((cluster) =>
     cluster.singleton(cutOut(), never),

@@ -81,8 +81,8 @@ describe('randomly generated deployment simulations', () => {
   })
 
   it('fail when a process is treated as exited as soon as it announces its leave', async () => {
-    vi.spyOn(Exits.prototype, 'byeOnLink').mockImplementation(function (name, instanceId) {
-      this.ended.emit(name, instanceId, true)
+    vi.spyOn(Exits.prototype, 'bye').mockImplementation(function (name, instanceId) {
+      this.ended.emit(name, instanceId)
     })
     const episodes = Array(3).fill({ change: 'late exit', faults: [] })
     const { violations } = await runSeed(1, { ...plan, checkers: ['singleton'], episodes })
