@@ -17,7 +17,9 @@ import {
 it.concurrent('the test helpers start members on three hosts, and one of the members wins a claim', async () => {
   const network = await createNetwork()
   const hosts = network.publish(network.hosts(3))
-  const members = await Promise.all(hosts.map((host) => startMember({ host })))
+  const members = await Promise.all(
+    hosts.map((host) => startMember({ host, env: network.sharedFile })),
+  )
   const claims = members.map((each) => each.run((cluster) => cluster.claim('a', { ttlMs: 60_000 })))
   expect((await Promise.all(claims)).sort()).toEqual([false, false, true])
 })
