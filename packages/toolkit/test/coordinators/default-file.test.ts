@@ -97,6 +97,14 @@ describe('the default file', () => {
   })
 })
 
+it.runIf(isPosix)('the warning names a symbolic link as the cause', async () => {
+  const home = newHome()
+  symlinkSync(join(newHome(), '..'), home)
+  const { claim, warn } = await start(home, A)
+  await claim('one')
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('is a symbolic link'))
+})
+
 describe.runIf(isPosix)(
   'a process keeps its claims in memory, and says so once, if its folder',
   () => {
