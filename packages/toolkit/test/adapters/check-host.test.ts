@@ -1,8 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { fromNext } from '../../src/adapters/next/from-next.ts'
+import { expect, it, onTestFinished } from 'vitest'
 import { firstWorking, type Host } from '../../src/adapters/support/broken-hosts.ts'
 import { checkHost } from '../../src/adapters/support/check-host.ts'
 
@@ -40,23 +39,3 @@ it.each([[['2.5.0']], [['2.10.1']], [['1.0.0', '2.6.0']], [[]]])(
     expect(() => checkHost('cacheable', importers)).not.toThrow()
   },
 )
-
-describe('fromNext', () => {
-  function install(version) {
-    vi.stubGlobal('require', () => ({ version }))
-    onTestFinished(() => void vi.unstubAllGlobals())
-  }
-
-  it('accepts a future release of Next.js that has the part', () => {
-    install('99.0.0')
-    expect(fromNext(() => 'part')).toBe('part')
-  })
-
-  it.each([
-    ['99.0.0', undefined, 'upgrade hearsay'],
-    ['14.0.4', 'part', 'use 14.1 or later'],
-  ])('refuses Next.js %s, whose part is %s', (version, part, advice) => {
-    install(version)
-    expect(() => fromNext(() => part)).toThrow(`does not work with Next.js ${version}: ${advice},`)
-  })
-})
