@@ -146,7 +146,7 @@ export type CoreEvent =
   | { readonly type: 'name'; readonly holder: NodeRecord | undefined }
   | { readonly type: 'health'; readonly score: number }
   | { readonly type: 'pause'; readonly pausedMs: number }
-  /** We have seen the member's end (see `CrashCheck`). A `fail` need not follow at once. */
+  /** We have seen a member's end (see `CrashCheck`). It comes right before `fail`, or after it. */
   | { readonly type: 'crash'; readonly record: NodeRecord }
   | { readonly type: 'udp-blocked'; readonly record: NodeRecord }
   | {

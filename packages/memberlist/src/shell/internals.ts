@@ -31,6 +31,11 @@ export interface MemberlistInternals {
   store?: AsyncDisposable | undefined
   /** The work that `leave` waits for. */
   readonly unfinished: UnfinishedWork
+  /**
+   * Called with the name of a failed member whose end our own crash watch has seen, possibly before
+   * the event `fail`. A listener must not call methods of this member.
+   */
+  readonly crashListeners: Set<(name: string) => void>
   /** Warns that a callback has failed. */
   callbackFailed(what: string, error: unknown): void
   /**
@@ -134,6 +139,7 @@ export function createInternals(
     messages: new Messages(node),
     transport: node.transport,
     unfinished: node.unfinished,
+    crashListeners: node.crashListeners,
     callbackFailed: (what, error) => node.warnings.callbackFailed(what, error),
     get addressProblem() {
       return node.ownAddress.problem

@@ -536,7 +536,8 @@ describe('crash detection', () => {
     ring.world.partition([a], [b])
     ring.closePort(b)
     ring.world.run(800)
-    expect(endsSeenBy(a)).toEqual(['b'])
+    const { crashes, members } = a.engine.core
+    expect(crashes.evidenceOf(members.slotOfNamesake(b.engine.core.selfRecord.name))).toBe('ended')
     ring.answers.delete('b')
     ring.world.heal()
     ring.world.run(3_000)
@@ -553,6 +554,15 @@ describe("the report that a member's end was seen", () => {
     ring.kill(victim)
     ring.world.run(30_000)
     expect(others.map(endsSeenBy)).toEqual(others.map(() => ['a']))
+  })
+
+  it('comes right before the failure, so that no listener takes the member for silent', () => {
+    const ring = new Ring()
+    const [a, b] = ring.start('ab')
+    ring.kill(b)
+    ring.world.run(1_000)
+    const types = a.events.map(({ event }) => event.type)
+    expect(types.filter((type) => type === 'crash' || type === 'fail')).toEqual(['crash', 'fail'])
   })
 
   it('needs no helper, and leaves out a member that has only fallen silent', () => {

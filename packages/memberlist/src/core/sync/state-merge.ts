@@ -3,6 +3,7 @@ import { decodePushPullHeader, PushPullHeaderView } from '../../wire/push-pull.t
 import { Reader } from '../../wire/reader.ts'
 import type { RejectionReason } from '../../wire/rejection.ts'
 import { Span } from '../../wire/span.ts'
+import { splitMeta } from '../../wire/speaks.ts'
 import type { Core } from '../core.ts'
 import type { Gossip } from '../gossip/gossip.ts'
 import type { OwnNews } from '../gossip/own-news.ts'
@@ -182,11 +183,20 @@ export class StateMerge {
     }
     const { bytes, start, end } = node.node
     const slot = core.members.find(bytes, start, end)
-    if (slot < 0) return
-    if (node.state === LEFT) declareDead(core, slot, node.incarnation, node.node, source)
+    if (slot < 0) {
+      if (node.state === SUSPECT && this.isStore) this.alive.receive(node, source)
+    } else if (node.state === LEFT) declareDead(core, slot, node.incarnation, node.node, source)
     else if (node.state === DEAD || node.state === SUSPECT) {
       suspectMember(core, slot, node.incarnation, core.selfSpan, source)
     }
+  }
+
+  /**
+   * Go skips a suspected member that it does not know. A store may hold the only copy of some keys,
+   * so a new member lists it until the verdict, and does not conclude that there are no keys.
+   */
+  private get isStore(): boolean {
+    return splitMeta(this.node.meta.view()).speaks?.answersConditions === true
   }
 
   private checkVersions(): void {

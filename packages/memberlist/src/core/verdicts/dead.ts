@@ -60,6 +60,7 @@ export function declareDead(
     return
   }
   core.sync.memberFailed(record, incarnation)
+  if (core.crashes.evidenceOf(slot) === 'ended') core.effects.emit({ type: 'crash', record })
   core.effects.emit({
     type: 'fail',
     member: core.known(slot),
