@@ -62,7 +62,7 @@ spec:
             # An agent that reaches no other cannot tell whether they are lost or it is cut off. One
             # that clients still reach is more likely the survivor, and Kubernetes takes the pods of a
             # lost node out of the Service by itself. The price: if clients do reach an agent that is
-            # cut off, they can read old values.
+            # cut off, they can read old values. Such an agent still refuses conditional writes.
             - name: HEARSAY_READY_WHEN_CUT_OFF
               value: "true"
             - name: HEARSAY_KV_MAX_BYTES

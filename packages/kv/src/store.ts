@@ -57,7 +57,8 @@ export interface WriteOptions {
   readonly ifAbsent?: boolean | undefined
   /**
    * How many other members must store the write before the call resolves. If this store has a disk,
-   * programs that keep the keys only in memory do not count. Default: 0.
+   * programs that keep the keys only in memory do not count. Default: 0, but a conditional write
+   * waits for one other store, as long as there is one that can take the write.
    */
   readonly acks?: number | undefined
   /**
@@ -83,7 +84,8 @@ export interface WriteResult {
   /** Whether the key existed before this write. */
   readonly existed: boolean
   /**
-   * The members that have confirmed the write so far. The list is empty without `acks` or `trace`.
+   * The members that have confirmed the write so far. The list is empty for a write without a
+   * condition, `acks` or `trace`.
    */
   readonly holders: readonly string[]
 }
@@ -419,6 +421,7 @@ export interface KeyValueStore extends AsyncDisposable {
    * ```
    * @throws KvError with the code
    * - `ERR_KV_CONDITION` if `ifAbsent` or `ifVersion` is not met
+   * - `ERR_KV_INCOMPLETE` if there is a condition, and this store is out of touch with the others
    * - `ERR_KV_TIMEOUT` if a member does not answer about the condition in time. Nothing is written
    * - `ERR_KV_ACKS` if too few members confirm in time. The key is written all the same
    * - `ERR_KV_FULL`, `ERR_KV_OVERLOAD` or `ERR_KV_STORAGE` if the store cannot take the write now
@@ -495,7 +498,8 @@ export interface KvStore extends KeyValueStore, AsyncDisposable {
 
   /**
    * Gives up on a member that is gone for good, as `hearsay forget` does. This store and all others
-   * stop waiting for its keys, so `ready` resolves without them. The member can still rejoin.
+   * stop waiting for its keys, so `ready` resolves without them, and it no longer holds up conditional
+   * writes. The member can still rejoin.
    * @throws KvError ERR_KV_CLOSED, or ERR_KV_OPTION if the store is not attached
    */
   forget(name: string): Promise<ForgetResult>

@@ -154,7 +154,7 @@ export const agentFlags = {
     '7d',
   ),
   readyWhenCutOff: toggle(
-    'stay ready at /readyz when no other member answers, provided that the agent has copied the keys. The last survivor then stays in service, but an agent that is cut off may serve old values',
+    'stay ready at /readyz when no other member answers, provided that the agent has copied the keys. The last survivor then stays in service, but an agent that is cut off may serve old values. It does not allow conditional writes',
   ),
   shutdownDelay: defaulted(
     'TIME',

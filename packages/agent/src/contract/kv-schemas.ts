@@ -182,7 +182,7 @@ export const kvSyncQuery = z.strictObject({
 const writeQuery = {
   key: keyParameter,
   acks: wholeNumberText(0, 1_024).describe(
-    'Respond only when this many other members have the write',
+    'Respond only when this many other members have the write. By default, a conditional write waits for one that can take it',
   ),
   timeout: flagText(readDuration(1, kvLimits.askMs)).describe(
     'How long to wait for the other members to answer about a condition, and then for the acks; default 2s',

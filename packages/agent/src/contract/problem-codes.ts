@@ -26,10 +26,6 @@ const ownProblems = {
     'Give If-Match with the version that the key should have, or If-None-Match: *.',
   ],
   ERR_INTERNAL: [500, "The agent's log says why. Please report it."],
-  ERR_KV_INCOMPLETE: [
-    503,
-    'Try again, or ask another agent. `hearsay doctor` shows what holds up the copy.',
-  ],
   ERR_KV_UNKNOWN_KEY: [
     404,
     'GET /v1/kv (hearsay kv list) lists the keys. A key that was just written on another member may not have arrived yet.',
@@ -103,6 +99,10 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_KV_FULL: [
       507,
       'Delete large keys, or start all agents with a larger --kv-max-bytes. A deleted key still takes some bytes for a day.',
+    ],
+    ERR_KV_INCOMPLETE: [
+      503,
+      'Try again, or ask another agent. `hearsay doctor` shows what is wrong.',
     ],
     ERR_KV_KEY: [
       400,

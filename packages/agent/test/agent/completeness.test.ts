@@ -9,7 +9,7 @@ function agentWith(counters = {}, firstCopy = {}, wasLast = false, start = {}) {
   const { missing = ['b'], readyWhenCutOff = false } = start
   const store = new FakeStore()
   store.counters = { keys: 1, peers: 1, ...counters }
-  const readiness = { firstCopy: { lostSources: [], ...firstCopy }, readyWhenCutOff }
+  const readiness = { firstCopy: { lostSources: [], ...firstCopy }, readyWhenCutOff, contact: {} }
   const data = {
     wasLast: () => wasLast,
     damagedFolder: () => undefined,

@@ -64,9 +64,9 @@ describe('A member without reachable peers', () => {
   test('becomes unready as soon as it finds that it is cut off, and becomes ready again only when it has reconnected and its store has caught up', () => {
     const { codes, readiness, store } = memberWith('b', 'c')
     expect(codes()).toEqual([])
-    readiness.foundCutOff(true)
+    readiness.contact.foundUnheard(true)
     expect(codes()).toEqual(['cut-off'])
-    readiness.foundCutOff(false)
+    readiness.contact.foundUnheard(false)
     store.counters = { peersAhead: 1 }
     expect(codes()).toEqual(['store-behind'])
   })
@@ -94,7 +94,7 @@ describe('With --ready-when-cut-off, a member that loses contact with all of its
     member.store.counters = { peers: 2, peersAhead }
     member.readiness.firstCopy.begin(0)
     onTestFinished(() => member.readiness.firstCopy[Symbol.dispose]())
-    member.readiness.foundCutOff(true)
+    member.readiness.contact.foundUnheard(true)
     return member
   }
 
@@ -104,7 +104,7 @@ describe('With --ready-when-cut-off, a member that loses contact with all of its
     tell('fail', 'b')
     tell('fail', 'c')
     expect(codes()).toEqual([])
-    readiness.foundCutOff(false)
+    readiness.contact.foundUnheard(false)
     store.counters = { peers: 1, peersAhead: 1 }
     tell('join', 'b')
     expect(codes()).toEqual([])

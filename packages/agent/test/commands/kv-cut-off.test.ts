@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openNativeStore } from '@hearsay/kv'
+import { MemberFollower } from '@hearsay/kv/internal'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
@@ -10,26 +11,35 @@ import { listening } from './listening.ts'
 
 ignoreStalls()
 
-/** An agent with one key, whose peers b and c have failed. */
-async function survivor(data?) {
+const speaks = { map: true, answersConditions: true, links: { port: 8_946 } }
+const peer = (name, state = 'alive') => memberOf(name, { state, speaks, host: name })
+
+/** An agent with one key, whose peers b and c have fallen silent. Capitals only have maps. */
+async function survivor({ data, peers = 'bc', failed = peers, crashed = '' } = {}) {
   const store = await openNativeStore()
   onTestFinished(() => store.close())
   await store.put('config/a', 'old')
-  const list = new FakeMemberlist([memberOf('b'), memberOf('c')])
+  const listed = (name, state) => (name < 'a' ? memberOf(name, { state }) : peer(name, state))
+  const list = new FakeMemberlist([...peers].map((name) => listed(name, 'alive')))
+  list.internal.crashListeners = new Set()
+  const follower = new MemberFollower(list, store.driver.touch, '')
+  list.on('event', (event) => follower.onEvent(event))
   data?.saveMembers(list.members)
   const api = await listening({ store, list, data })
-  for (const name of ['b', 'c']) {
-    const member = memberOf(name, { state: 'failed' })
+  const fail = (name) => {
+    const member = listed(name, 'failed')
     list.allMembers = [...list.allMembers.filter((each) => each.name !== name), member]
+    if (crashed.includes(name)) for (const listener of list.internal.crashListeners) listener(name)
     list.tell({ type: 'fail', member, from: 'self' })
   }
+  for (const name of failed) fail(name)
   const file = join(temporaryDirectory(), 'file.json')
   writeFileSync(file, '{"a": "new"}')
   const refusal = async (...words) => {
     const { failure } = await api.ask(words.map((word) => (word === 'FILE' ? file : word)))
     return failure && `${failure.message} ${failure.hint}`
   }
-  return { ...api, file, refusal }
+  return { ...api, fail, file, refusal }
 }
 
 describe.each([
@@ -39,7 +49,7 @@ describe.each([
 ])('At an agent that is cut off, the command %j', (words) => {
   test('fails, and names the ways out', async () => {
     const { refusal } = await survivor()
-    expect(await refusal(...words)).toMatch(/cut off.*hearsay forget.*--ready-when-cut-off/)
+    expect(await refusal(...words)).toMatch(/out of touch.*`hearsay forget b c`/)
   })
 
   test('changes nothing', async () => {
@@ -48,9 +58,31 @@ describe.each([
     expect([store.stats().writes, readFileSync(file, 'utf8')]).toEqual([1, '{"a": "new"}'])
   })
 
-  test('works with --ready-when-cut-off', async () => {
+  test('fails with --ready-when-cut-off too', async () => {
     const { agent, refusal } = await survivor()
     agent.readiness.readyWhenCutOff = true
+    expect(await refusal(...words)).toContain('out of touch')
+  })
+
+  test('fails although a process of the application is still with it', async () => {
+    const { refusal } = await survivor({ peers: 'bcX', failed: 'bc' })
+    expect(await refusal(...words)).toContain('out of touch')
+  })
+
+  test('fails before the verdicts if no store answers', async () => {
+    const { agent, refusal } = await survivor({ failed: '' })
+    agent.readiness.contact.foundUnheard(true)
+    expect(await refusal(...words)).toContain('cut off')
+  })
+
+  test('works if only processes of the application have failed', async () => {
+    const { agent, refusal } = await survivor({ peers: 'XY' })
+    agent.readiness.contact.foundUnheard(true)
+    expect(await refusal(...words)).toBeUndefined()
+  })
+
+  test('works if it has seen the others crash', async () => {
+    const { refusal } = await survivor({ crashed: 'bc' })
     expect(await refusal(...words)).toBeUndefined()
   })
 
@@ -75,7 +107,7 @@ describe('An agent that is cut off', () => {
   test('drops an outdated verdict before it confirms that a member is forgotten', async () => {
     const { agent, call } = await survivor()
     await agent.diagnosis.view()
-    agent.readiness.foundCutOff(true)
+    agent.readiness.contact.foundUnheard(true)
     for (const name of ['b', 'c']) await call('DELETE', `/v1/members/${name}`)
     expect(agent.readiness.reportsCutOff).toBe(false)
   })
@@ -86,15 +118,58 @@ describe('An agent that is cut off', () => {
     expect(await refusal('kv', 'export', 'FILE', '--allow-incomplete')).toBeUndefined()
   })
 
-  test('warns against a restart only if it has no data directory', async () => {
-    const refusalOf = async (data?) => (await survivor(data)).refusal('kv', 'export', 'FILE')
-    expect(await refusalOf()).toContain('a restart loses its keys')
-    expect(await refusalOf(new DataDirectory(temporaryDirectory()))).not.toContain('restart')
+  test.each(['/v1/kv/config/a', '/v1/kv/absent', '/v1/kv'])(
+    'marks its answer to %s',
+    async (path) => {
+      const { call, fail } = await survivor({ failed: 'b' })
+      const before = await call('GET', path)
+      expect(before.headers.get('hearsay-incomplete')).toBeNull()
+      fail('c')
+      const after = await call('GET', path)
+      expect(after.headers.get('hearsay-incomplete')).toBe('true')
+      expect(after.status).toBe(before.status)
+    },
+  )
+
+  test('ends an open watch, but not one that begins afterwards', async () => {
+    const { agent, call, fail, store } = await survivor({ peers: 'bcd', failed: 'b' })
+    const open = await call('GET', '/v1/kv?watch')
+    fail('c')
+    await open.text()
+    const later = await call('GET', '/v1/kv?watch')
+    fail('d')
+    agent.readiness.contact.foundUnheard(true)
+    await store.put('config/b', 'new')
+    let text = ''
+    for await (const part of later.body) {
+      text += Buffer.from(part)
+      if (text.includes('config/b')) break
+    }
+    expect(text).toContain('config/b')
   })
 
-  test('remembers that it was the last member, so that a restart with --ready-when-cut-off helps', async () => {
+  test('reports cut-off although a process of the application is still with it', async () => {
+    const { agent } = await survivor({ peers: 'bcX', failed: 'bc' })
+    expect(agent.readiness.reportsCutOff).toBe(true)
+  })
+
+  test('remembers that it was the last member, so that `hearsay forget` helps after a restart', async () => {
     const data = new DataDirectory(temporaryDirectory())
-    await (await survivor(data)).agent.leave(1, false)
+    await (await survivor({ data })).agent.leave(1, false)
     expect(data.wasLast()).toBe(true)
+  })
+})
+
+describe('The survivor of two agents', () => {
+  test.each([[['kv', 'export', 'FILE']], [['kv', 'apply', 'FILE', '--prefix', 'config/']]])(
+    'runs the command %j',
+    async (words) => {
+      expect(await (await survivor({ peers: 'b' })).refusal(...words)).toBeUndefined()
+    },
+  )
+
+  test('refuses a conditional write', async () => {
+    const { refusal } = await survivor({ peers: 'b' })
+    expect(await refusal('kv', 'put', 'new', 'value', '--if-absent')).toContain('hearsay forget b')
   })
 })

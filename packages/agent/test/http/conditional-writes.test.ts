@@ -23,9 +23,9 @@ async function agentWithPeer(maxBytes = 2 ** 26) {
   const api = apiOf({ store: stores.self })
   stores.peer.driver.present('self', { answersConditions: true })
   stores.self.driver.present('peer', { answersConditions: true })
-  await stores.self.put('linked', '', { ifAbsent: true, timeoutMs: 30_000 })
+  await stores.self.put('linked', '', { ifAbsent: true, timeoutMs: 30_000, acks: 0 })
   const write = (method, headers, timeout = '30s') =>
-    api.call(method, `/v1/kv/a?timeout=${timeout}`, {
+    api.call(method, `/v1/kv/a?acks=0&timeout=${timeout}`, {
       headers,
       ...(method === 'PUT' && { body: 'mine' }),
     })
@@ -74,7 +74,7 @@ describe('A conditional request', () => {
   test('gets 404 if it deletes a key that must be absent, and that a peer has deleted', async () => {
     const { peer, store, write } = await agentWithPeer()
     await store.put('a', 'old')
-    await peer.delete('a', { ifVersion: store.get('a').version, timeoutMs: 30_000 })
+    await peer.delete('a', { ifVersion: store.get('a').version, timeoutMs: 30_000, acks: 0 })
     expect((await write('DELETE', { 'if-none-match': '*' })).status).toBe(404)
   })
 
@@ -82,7 +82,7 @@ describe('A conditional request', () => {
     const { answer } = await agentWithPeer()
     await using server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answer)
     const head = (method, more) =>
-      `${method} /v1/kv/a HTTP/1.1\r\nHost: 127.0.0.1\r\n${more}\r\n\r\n`
+      `${method} /v1/kv/a${method === 'PUT' ? '?acks=0' : ''} HTTP/1.1\r\nHost: 127.0.0.1\r\n${more}\r\n\r\n`
     const socket = connect(server.bound.port, '127.0.0.1')
     socket.write(
       `${head('PUT', 'If-None-Match: *\r\nContent-Length: 4')}mine${head('GET', 'Connection: close')}`,

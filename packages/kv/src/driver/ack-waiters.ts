@@ -18,24 +18,37 @@ interface AckWaiter {
 export class AckWaiters {
   private readonly waiting = new PendingMap<Write, AckWaiter>()
   private readonly clock: Clock
+  /** How many of the waiting writes are conditional. */
+  private conditional = 0
+  private readonly onIdle: (() => void)[] = []
 
   constructor(clock: Clock) {
     this.clock = clock
   }
 
+  /**
+   * @param isConditional whether an acknowledgement after the timeout is too late, even if it comes
+   * before the timer. While this process was paused, the others may have written on the same version
+   */
   wait(
     write: Write,
     needed: number,
     timeoutMs: number,
     signal: AbortSignal | undefined,
+    isConditional = false,
   ): Promise<{ outcome: Outcome; holders: readonly string[] }> {
     const holders: string[] = []
+    const dueAt = isConditional ? this.clock.now() + timeoutMs : undefined
     return new Promise((resolve) => {
       const settle = (outcome: Outcome): void => {
+        if (this.waiting.get(write) === undefined) return
         cancelTimeout()
         unwatch()
         this.waiting.delete(write)
-        resolve({ outcome, holders })
+        const isLate = outcome === 'enough' && dueAt !== undefined && this.clock.now() > dueAt
+        resolve({ outcome: isLate ? 'timeout' : outcome, holders })
+        if (!isConditional || --this.conditional > 0) return
+        for (const notify of this.onIdle.splice(0)) notify()
       }
       const aborted = (): void => settle('aborted')
       // The timeout is deferred by one turn: if the event loop was blocked, the acknowledgement may
@@ -43,6 +56,7 @@ export class AckWaiters {
       const timedOut = (): void => this.clock.defer(() => settle('timeout'))
       const cancelTimeout = this.clock.after(timeoutMs, timedOut, true)
       const unwatch = onAbort(signal, aborted)
+      if (isConditional) this.conditional++
       this.waiting.set(write, { needed, holders, settle })
       if (signal?.aborted === true) aborted()
     })
@@ -53,6 +67,17 @@ export class AckWaiters {
     if (waiting === undefined) return
     waiting.holders.push(member)
     if (waiting.holders.length >= waiting.needed) waiting.settle('enough')
+  }
+
+  /** Ends the wait with success, because no member is left to ask. */
+  release(write: Write): void {
+    this.waiting.get(write)?.settle('enough')
+  }
+
+  /** Resolves when no conditional write waits. */
+  idle(): Promise<void> {
+    if (this.conditional === 0) return Promise.resolve()
+    return new Promise((done) => this.onIdle.push(done))
   }
 
   close(): void {

@@ -14,6 +14,7 @@ import type { PeerClaims, ReplicaPeer } from '../replica/peers.ts'
 import { Undelivered } from '../replica/repeats.ts'
 import { Replica } from '../replica/replica.ts'
 import { Restoration } from '../replica/restoration.ts'
+import type { Touch } from '../replica/touch.ts'
 import type { Write } from '../replica/write.ts'
 import type { KvSettings } from '../settings.ts'
 import type { Storage, StorageBatch } from '../storage/storage.ts'
@@ -127,6 +128,10 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     return this.replica.copyAnswer(this.instant(), search)
   }
 
+  get touch(): Touch {
+    return this.replica.touch
+  }
+
   damaged(): void {
     this.replica.copy.damaged()
   }
@@ -139,11 +144,11 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     return this.replica.clock.isChecked(this.instant(), peers)
   }
 
-  /** Gives up on the keys of a member that went away. Returns whether they were awaited. */
+  /** Gives up on a member that went away, and on its keys. Returns whether we were missing either. */
   forget(member: string): boolean {
     const wasAwaited = this.replica.sources.dismiss(member)
     if (wasAwaited) this.replica.state.markUnsaved()
-    return wasAwaited
+    return this.touch.forget(member) || wasAwaited
   }
 
   heard(member: string, message: Uint8Array): void {

@@ -10,11 +10,12 @@ import { Buffer } from 'node:buffer'
 import { ByteWriter } from '@hearsay/memberlist/wire'
 import { kvLimits } from '../limits.ts'
 import { encodeMessage, type KvMessage } from '../wire/message.ts'
+import type { StoreMemory } from '../wire/store-memory.ts'
 import type { UnfinishedCopy } from '../wire/unfinished-copy.ts'
 import { encodeRecord } from '../wire/write.ts'
 import type { ReplicaCore } from './core.ts'
 import type { SendToken } from './effects.ts'
-import { encodeCopy, encodeHistory, encodeTime, type MetaRecord } from './meta.ts'
+import { encodeCopy, encodeHistory, encodeStores, encodeTime, type MetaRecord } from './meta.ts'
 import type { OwnWrite } from './own-writes.ts'
 import type { UnsavedChanges } from './state.ts'
 
@@ -39,6 +40,8 @@ export interface ReplicaBatch extends UnsavedChanges {
   readonly hasHistory: boolean
   /** The state of the first copy, if it has changed. */
   readonly copy: UnfinishedCopy | undefined
+  /** The other stores to remember, if they have changed. */
+  readonly stores: StoreMemory | undefined
 }
 
 export interface EncodedBatch {
@@ -84,6 +87,11 @@ export class Batches {
     return this.waitingBytes + (this.refusedBytes ?? 0) > kvLimits.waitingBytes
   }
 
+  /** Whether the storage has refused the last batch. */
+  get isFailing(): boolean {
+    return this.refusedBytes !== undefined
+  }
+
   /** Asks the driver to take a batch, unless that has been requested already. */
   changed(): void {
     if (this.hasUnsaved) return
@@ -101,6 +109,7 @@ export class Batches {
       bytes: bytesOf(entries),
       hasHistory: this.takeHistory(),
       copy,
+      stores: this.core.touch.takeUnsaved(),
     }
     this.hasUnsaved = false
     this.refusedBytes = undefined
@@ -109,11 +118,12 @@ export class Batches {
     return batch
   }
 
-  encode({ entries, bytes, hasHistory, copy }: ReplicaBatch): EncodedBatch {
+  encode({ entries, bytes, hasHistory, copy, stores }: ReplicaBatch): EncodedBatch {
     const { discardedUntil, history } = this.core.state
     const meta = [encodeTime(discardedUntil)]
     if (hasHistory) meta.push(encodeHistory(history))
     if (copy !== undefined) meta.push(encodeCopy(copy))
+    if (stores !== undefined) meta.push(encodeStores(stores))
     const writer = new ByteWriter(bytes + 64 * entries.size)
     return {
       entries: [...entries].map(([key, write]) => ({
@@ -145,6 +155,7 @@ export class Batches {
     for (const { token } of this.messages.splice(0)) this.core.dropMessage(token)
     if (batches.some(({ hasHistory }) => hasHistory)) state.history.markUrgent()
     if (batches.some(({ copy }) => copy !== undefined)) this.core.sources.markUnsaved()
+    if (batches.some(({ stores }) => stores !== undefined)) this.core.touch.hasUnsaved = true
     const undone = state.rollBack(batches, time)
     this.refusedBytes = bytesOf(state.unsavedEntries)
     this.changed()
@@ -164,7 +175,7 @@ export class Batches {
     // local write that a disk failure would undo. But those writes have been undone by now, and new
     // local writes are refused. A confirmation must still wait, because it promises that a write is
     // stored.
-    const mayGoUnstored = this.refusedBytes !== undefined && message.type !== 'confirm'
+    const mayGoUnstored = this.isFailing && message.type !== 'confirm'
     if (afterBatch <= this.lastFinished || mayGoUnstored) core.sendEncoded(member, bytes, token)
     else if (messages.length >= kvLimits.waitingMessages) core.dropMessage(token)
     else messages.push({ member, bytes, token, afterBatch })

@@ -6,7 +6,7 @@
 //
 // Safety needs one rule: a member that lets another go first writes that key only after a new
 // proposal. Tickets decide only who goes first. docs/internals/kv.md has the argument.
-import { encodeMessage, type MessageOf } from '../wire/message.ts'
+import { encodeMessage, type MessageOf, WANTS_DECLINES } from '../wire/message.ts'
 import type { Batches } from './batches.ts'
 import { type ReplicaCore, ROUND_MS } from './core.ts'
 import type { IncomingWrites } from './inbox.ts'
@@ -127,8 +127,17 @@ export class Conditions {
     return awaited
   }
 
+  /**
+   * Returns the stores that count, and have answered about the attempt that is running. By default,
+   * a conditional write succeeds only once one of them has it.
+   */
+  witnesses(): ReplicaPeer[] {
+    return this.asked().filter(({ claims }) => this.core.touch.counts(claims))
+  }
+
   /** Answers another member's proposal. */
   proposed(peer: ReplicaPeer, message: MessageOf<'propose'>): void {
+    peer.wantsDeclines = message.request >= WANTS_DECLINES
     const opinion = opinionOn(this.core, message, (key, ticket) => {
       const intent = this.intents.get(key)
       if (this.tickets.goesFirst(key, intent !== undefined, ticket, peer.name)) return true
@@ -247,7 +256,7 @@ export class Conditions {
     const message: MessageOf<'propose'> = {
       type: 'propose',
       // A random number, because an answer to an earlier process with our name may still arrive.
-      request: random(2 ** 32),
+      request: WANTS_DECLINES + random(2 ** 32),
       keys: intents.map(({ key }, place) => ({
         key,
         digest: held[place]?.digest ?? 0,

@@ -2,7 +2,7 @@ import { kvLimits } from '../limits.ts'
 import type { Spread } from '../store.ts'
 import type { MessageOf } from '../wire/message.ts'
 import { type ReplicaCore, ROUND_MS } from './core.ts'
-import type { ReplicaPeer } from './peers.ts'
+import { countsForAcks, type ReplicaPeer } from './peers.ts'
 import { PendingMap } from './pending-map.ts'
 import { versionText, type Write } from './write.ts'
 
@@ -19,6 +19,8 @@ interface PendingWrite {
    * get our pushes, which in a large cluster are a subset.
    */
   readonly isForAll: boolean
+  /** The stores that may still confirm a conditional write that was given no `acks`. */
+  readonly witnesses: Set<ReplicaPeer> | undefined
   readonly expected: number
   readonly holders: { readonly name: string; readonly afterMs: number }[]
   isStored: boolean
@@ -50,14 +52,15 @@ export class WriteConfirmations {
     return this.open.size >= kvLimits.askedWrites
   }
 
-  add(write: Write, acks: number, isTraced: boolean): void {
+  add(write: Write, acks: number, isTraced: boolean, witnesses?: readonly ReplicaPeer[]): void {
     const { at, peers } = this.core
     const pending: PendingWrite = {
       write,
       startedAt: at.now,
       startedWallMs: at.wallMs,
       isTraced,
-      isForAll: isTraced || this.needsOthers(acks),
+      isForAll: isTraced || witnesses !== undefined || this.needsOthers(acks),
+      witnesses: witnesses && new Set(witnesses),
       expected: peers.all.length,
       holders: [],
       isStored: false,
@@ -73,12 +76,7 @@ export class WriteConfirmations {
     }
   }
 
-  /**
-   * Whether a peer's confirmation counts for `acks`. A copy that ends with its program is no
-   * substitute for the disk that the users of a store with a disk expect.
-   */
-  readonly countsForAcks = ({ claims }: ReplicaPeer): boolean =>
-    !this.hasDisk || claims.isMapInMemory !== true
+  readonly countsForAcks = ({ claims }: ReplicaPeer): boolean => countsForAcks(this.hasDisk, claims)
 
   isAsked({ digest }: Write): boolean {
     return this.open.has(digest)
@@ -126,12 +124,12 @@ export class WriteConfirmations {
   }
 
   confirmed(peer: ReplicaPeer, digests: readonly number[]): void {
-    const { at, effects, peers } = this.core
+    const { at, effects, peers, touch } = this.core
     for (const digest of digests) {
       const pending = this.open.get(digest)
       if (pending === undefined || hasConfirmed(pending, peer)) continue
       pending.holders.push({ name: peer.name, afterMs: at.now - pending.startedAt })
-      if (this.countsForAcks(peer)) {
+      if (pending.witnesses === undefined ? this.countsForAcks(peer) : touch.counts(peer.claims)) {
         effects.emit({ type: 'confirmed', write: pending.write, member: peer.name })
       }
       if (!pending.isTraced) continue
@@ -139,6 +137,19 @@ export class WriteConfirmations {
       // The count alone proves nothing, because a holder may have gone since it confirmed.
       if (pending.holders.length < peers.all.length) continue
       if (peers.all.every((each) => hasConfirmed(pending, each))) this.open.delete(digest)
+    }
+  }
+
+  declined(peer: ReplicaPeer, digests: readonly number[]): void {
+    for (const digest of digests) {
+      const pending = this.open.get(digest)
+      if (pending?.witnesses?.delete(peer) === true) this.checkWitnesses(pending)
+    }
+  }
+
+  peerGone(peer: ReplicaPeer): void {
+    for (const pending of this.open.values()) {
+      if (pending.witnesses?.delete(peer) === true) this.checkWitnesses(pending)
     }
   }
 
@@ -162,6 +173,7 @@ export class WriteConfirmations {
     const { at, peers, settings } = this.core
     const due: PendingWrite[] = []
     for (const pending of this.open.values()) {
+      this.checkWitnesses(pending)
       if (at.now - pending.startedAt > kvLimits.askMs) this.open.delete(pending.write.digest)
       else if (pending.isStored && at.now >= pending.nextAskAt) due.push(pending)
       if (due.length >= REQUEST_BATCH_SIZE) break
@@ -180,6 +192,13 @@ export class WriteConfirmations {
       const writes = missing.map(({ write }) => write.withoutValue())
       this.core.send(peer.name, this.pushOf(writes))
     }
+  }
+
+  /** A store that has lost touch cannot tell whether its witnesses have written on the same version. */
+  private checkWitnesses({ witnesses, write }: PendingWrite): void {
+    const { effects, touch } = this.core
+    if (witnesses?.size === 0 && touch.answer.isInTouch)
+      effects.emit({ type: 'unconfirmable', write })
   }
 
   /** Whether too few of the push targets count for `acks`, while there are other peers to ask. */

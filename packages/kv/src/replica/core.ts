@@ -7,6 +7,7 @@ import { CopySources } from './copy-sources.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, SendToken } from './effects.ts'
 import type { Peers } from './peers.ts'
 import type { ReplicaState } from './state.ts'
+import type { Touch } from './touch.ts'
 import type { Origin, Write } from './write.ts'
 
 /** The interval of a replica's periodic work, such as retrying requests and sending statuses. */
@@ -43,6 +44,7 @@ export class ReplicaCore {
   readonly clock: Clock
   readonly sources: CopySources
   readonly copy = new CopyMachine()
+  readonly touch: Touch
   /** The name of the local member. It is empty until the replica starts. */
   name = ''
   at: Instant = { now: 0, wallMs: 0 }
@@ -57,7 +59,9 @@ export class ReplicaCore {
     peers: Peers,
     effects: ReplicaEffects,
     random: ReplicaRandom,
+    touch: Touch,
   ) {
+    this.touch = touch
     this.settings = settings
     this.state = state
     this.peers = peers

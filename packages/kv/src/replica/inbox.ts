@@ -59,11 +59,18 @@ export class IncomingWrites {
     this.receivePushed(peer, writes, toConfirm.length > 0)
     const { entries } = this.core.state
     const digests: number[] = []
+    const declined: number[] = []
     for (const place of toConfirm) {
       const write = writes.at(place)
       if (write === undefined) continue
       const held = entries.get(write.key)
-      if (held !== undefined && !write.isLaterThan(held)) digests.push(write.digest)
+      const isHeld = held !== undefined && !write.isLaterThan(held)
+      if (isHeld) digests.push(write.digest)
+      if (this.batches.isFailing || (!isHeld && this.lacksRoomFor(write)))
+        declined.push(write.digest)
+    }
+    if (declined.length > 0 && peer.wantsDeclines) {
+      this.core.send(peer.name, { type: 'decline', digests: declined })
     }
     if (digests.length > 0) this.batches.send(peer.name, { type: 'confirm', digests })
   }
@@ -73,13 +80,11 @@ export class IncomingWrites {
    * is newer than ours and we do not have it, as when its value is being fetched.
    */
   learn(peer: ReplicaPeer, write: Write): 'settled' | 'pending' | 'full' {
-    const { state, time } = this.core
-    const held = state.entries.get(write.key)
+    const held = this.core.state.entries.get(write.key)
     if (held?.isProvisional === false && !write.isLaterThan(held)) return 'settled'
-    const fetch = this.fetches.get(write.key)
-    if (state.isFull && fetch?.digest === write.digest && fetch.lackedRoom) return 'full'
+    if (this.wasTooLarge(write)) return 'full'
     if (this.receivePushed(peer, [write], false)) return 'settled'
-    return state.isFull && !write.isAnnounced(time) ? 'full' : 'pending'
+    return this.lacksRoomFor(write) ? 'full' : 'pending'
   }
 
   /**
@@ -125,6 +130,18 @@ export class IncomingWrites {
     if (isFetched) this.fetchRest(peer)
     if (deleted.length > 0) core.send(peer.name, { type: 'deleted', writes: deleted })
     return { taken, isWhole }
+  }
+
+  /** Whether a write that we have been offered, and have not taken, was refused for lack of room. */
+  private lacksRoomFor(write: Write): boolean {
+    const { state, time } = this.core
+    return write.isAnnounced(time) ? this.wasTooLarge(write) : state.isFull
+  }
+
+  /** Whether we have fetched the value of this write, and are still too full for it. */
+  private wasTooLarge({ digest, key }: Write): boolean {
+    const fetch = this.fetches.get(key)
+    return this.core.state.isFull && fetch?.digest === digest && fetch.lackedRoom === true
   }
 
   /** Applies writes that arrive outside a comparison, and returns `isWhole` as `receive` does. */

@@ -1,6 +1,7 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { decodeFormat1Vector } from '../wire/format-1.ts'
 import { history as historyField } from '../wire/history.ts'
+import { type StoreMemory, storeMemory } from '../wire/store-memory.ts'
 import { type UnfinishedCopy, unfinishedCopy } from '../wire/unfinished-copy.ts'
 import type { OriginHistory, ReplicaHistory } from './history.ts'
 
@@ -11,6 +12,7 @@ export interface ReplicaMeta {
   readonly discardedUntil: number
   readonly history: readonly OriginHistory[]
   readonly copy?: UnfinishedCopy | undefined
+  readonly stores?: StoreMemory | undefined
 }
 
 export type MetaRecord = readonly [name: string, record: Uint8Array | undefined]
@@ -21,6 +23,7 @@ export type MetaRecord = readonly [name: string, record: Uint8Array | undefined]
  *     time      version u8 = 1 | discardedUntil uint
  *     history   version u8 = 1 | history, as in a message
  *     copy      version u8 = 1 | unfinishedCopy, only while there is one
+ *     stores    version u8 = 1 | storeMemory
  */
 export function encodeTime(discardedUntil: number): MetaRecord {
   const writer = new ByteWriter(16)
@@ -44,6 +47,13 @@ export function encodeCopy(copy: UnfinishedCopy): MetaRecord {
   return ['copy', writer.take()]
 }
 
+export function encodeStores(memory: StoreMemory): MetaRecord {
+  const writer = new ByteWriter(1_024)
+  writer.byte(VERSION)
+  storeMemory.write(writer, memory)
+  return ['stores', writer.take()]
+}
+
 /**
  * Decodes the stored metadata, or returns undefined if it is malformed. An empty storage gives the
  * metadata of a new replica.
@@ -59,12 +69,14 @@ export function decodeMeta(
   const time = new ByteReader(read('time') ?? Uint8Array.of(VERSION, 0))
   const history = new ByteReader(read('history') ?? Uint8Array.of(VERSION, 0))
   const copy = new ByteReader(read('copy') ?? Uint8Array.of(VERSION, 0, 0))
-  const readers = [time, history, copy]
+  const stores = new ByteReader(read('stores') ?? Uint8Array.of(VERSION, 0, 0))
+  const readers = [time, history, copy, stores]
   if (readers.some((reader) => reader.byte() !== VERSION)) return undefined
   const meta = {
     discardedUntil: time.uint(),
     history: historyField.read(history),
     copy: unfinishedCopy.read(copy),
+    stores: storeMemory.read(stores),
   }
   return readers.some(({ failed }) => failed) ? undefined : meta
 }

@@ -12,6 +12,14 @@ export interface PeerClaims {
   readonly answersConditions?: boolean | undefined
 }
 
+/**
+ * Whether a peer's confirmation counts for `acks`. A copy that ends with its program is no
+ * substitute for the disk that the users of a store with a disk expect.
+ */
+export function countsForAcks(hasDisk: boolean, { isMapInMemory }: PeerClaims): boolean {
+  return !hasDisk || isMapInMemory !== true
+}
+
 /** The state that a replica keeps about one other member. */
 export class ReplicaPeer {
   readonly name: string
@@ -19,6 +27,10 @@ export class ReplicaPeer {
   /** When the peer's last message arrived, or else when the peer appeared. */
   activeAt = Number.NEGATIVE_INFINITY
   isHeard = false
+  /** The peer's last answer about itself. We ask only while `Touch.isRestarting` is true. */
+  isInTouch: boolean | undefined
+  /** Whether the peer has asked for `decline` messages. */
+  wantsDeclines = false
   /**
    * How far the peer's clock is ahead of our monotonic clock. Undefined until it has been measured.
    */

@@ -20,6 +20,7 @@ import { Restoration } from './restoration.ts'
 import { ReplicaState } from './state.ts'
 import { Statuses } from './statuses.ts'
 import { ReplicaSync, type SyncGoal, type SyncProgress } from './sync.ts'
+import { Touch } from './touch.ts'
 import type { Write } from './write.ts'
 
 const EXPIRY_BATCH_SIZE = 2_048
@@ -67,6 +68,7 @@ export class Replica {
   readonly counters: Counters
   readonly sources: CopySources
   readonly copy: CopyMachine
+  readonly touch: Touch
   private readonly core: ReplicaCore
   private readonly inbox: IncomingWrites
   private readonly conditions: Conditions
@@ -97,7 +99,9 @@ export class Replica {
         full: (isFull) => this.fullChanged(isFull),
       },
     )
-    this.core = new ReplicaCore(settings, this.state, this.peers, effects, random)
+    this.touch = new Touch(hasDisk, meta?.stores)
+    if (hasDisk) this.touch.listeners.add(() => this.touch.hasUnsaved && this.batches.changed())
+    this.core = new ReplicaCore(settings, this.state, this.peers, effects, random, this.touch)
     this.clock = this.core.clock
     this.counters = this.core.counters
     this.sources = this.core.sources
@@ -163,14 +167,20 @@ export class Replica {
     this.comparisons.abandon(peer)
     this.handovers.get(peer)?.end(false)
     this.conditions.soon()
+    this.confirmations.peerGone(peer)
   }
 
   /** Says whether this member has the cluster's keys. */
   copyAnswer(at: Instant, search?: Search): CopyAnswer {
-    const { clock, peers, sources, state } = this
+    const { clock, peers, sources, state, touch } = this
+    // A caller that has waited for the keys must not be refused because one answer is still to come.
+    const owesAnswer = ({ isInTouch, isKnownEmpty }: ReplicaPeer): boolean =>
+      touch.isRestarting && isInTouch === undefined && !isKnownEmpty
     const evidence = {
       peers: peers.all.map(({ name }) => name),
-      awaited: peers.all.filter((peer) => sources.awaits(peer)).map(({ name }) => name),
+      awaited: peers.all
+        .filter((peer) => sources.awaits(peer) || owesAnswer(peer))
+        .map(({ name }) => name),
       ahead: peers.all.filter(({ isAhead }) => isAhead).map(({ name }) => name),
       lost: sources.lostNames,
       idleMs: at.now - this.core.progressAt,
@@ -245,6 +255,8 @@ export class Replica {
       readonly expiresAt?: number | undefined
       readonly acks: number
       readonly isTraced: boolean
+      /** See `Conditions.witnesses`. The event `unconfirmable` says when none of them is left. */
+      readonly witnesses?: readonly ReplicaPeer[] | undefined
     },
   ): Write {
     this.enter(at)
@@ -257,7 +269,7 @@ export class Replica {
     // member has left, because its clock may have been corrected since we last read it.
     const stampTime = this.peers.all.length > 0 ? this.clock.stampTime(at) : time
     const write = this.state.write(key, value, expiresAt, time, stampTime)
-    if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
+    if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced, options.witnesses)
     this.armDeadline(MIN_DEADLINE_MS)
     return write
   }
@@ -266,6 +278,11 @@ export class Replica {
   attempt(at: Instant, attempt: Attempt): void {
     this.enter(at)
     this.conditions.add(attempt)
+  }
+
+  /** See `Conditions.witnesses`. */
+  witnesses(): ReplicaPeer[] {
+    return this.conditions.witnesses()
   }
 
   /** Gives up a conditional write, and returns the members that it was waiting for. */
@@ -313,6 +330,7 @@ export class Replica {
     peer.isHeard = true
     peer.activeAt = at.now
     this.receive(peer, decoded.message)
+    this.resumeWith(peer)
     this.armDeadline(MIN_DEADLINE_MS)
   }
 
@@ -326,6 +344,7 @@ export class Replica {
         if (this.copy.hasLoss) this.copyAnswer(at)
         this.saveCopy()
         this.claimEmpty()
+        for (const peer of this.peers.all) this.resumeWith(peer)
         this.comparisons.round()
         this.statuses.round()
         this.confirmations.round()
@@ -418,10 +437,21 @@ export class Replica {
       case 'opinion':
         this.conditions.answered(peer, message)
         return
+      case 'decline':
+        this.confirmations.declined(peer, message.digests)
+        return
       case 'deleted':
         this.absence.reported(peer, message)
         return
     }
+  }
+
+  /** After a restart, tells `Touch` whether we have caught up with this peer. A full store never can. */
+  private resumeWith({ isCopied, isInTouch, isKnownEmpty, name, sum }: ReplicaPeer): void {
+    const { state, touch } = this
+    if (!touch.isRestarting || !(isCopied || isKnownEmpty || state.isFull)) return
+    const hasKeys = sum !== 0 || state.entries.total === 0
+    touch.caughtUp(name, isInTouch === true && hasKeys)
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { MessageOf } from '../wire/message.ts'
+import { type MessageOf, WANTS_TOUCH } from '../wire/message.ts'
 import type { Comparisons } from './comparisons.ts'
 import type { ReplicaCore } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
@@ -93,8 +93,9 @@ export class Statuses {
     // Before we conclude from equal checksums that we have caught up with this peer, ask it for a
     // fresh status. A status that we did not ask for may be old, because it may have been queued
     // for an earlier process with our name. That includes the answers to that process's questions.
-    const askedMs = status.answerTo - this.comparisons.requestBase
+    const askedMs = (status.answerTo % WANTS_TOUCH) - this.comparisons.requestBase
     const isOurAnswer = askedMs >= 0 && askedMs <= this.elapsedMs
+    if (isOurAnswer && status.answerTo >= WANTS_TOUCH) peer.isInTouch = status.isOutOfTouch !== true
     const isUnsure = isSame && !peer.isCaughtUpWith && !isOurAnswer
     if (status.question > 0 || isUnsure) this.sendStatus(peer, isUnsure, status.question)
     if (isUnsure) return
@@ -182,22 +183,26 @@ export class Statuses {
   }
 
   private isInDoubt(peer: ReplicaPeer): boolean {
-    const { at, sources } = this.core
-    if (at.now < peer.nextComparisonAt) return false
+    const { at, sources, touch } = this.core
     if (at.now < peer.nextStatusAt && this.core.isMoving(peer.name)) return false
+    if (touch.isRestarting && (peer.isInTouch === undefined || touch.counts(peer.claims)))
+      return true
+    if (at.now < peer.nextComparisonAt) return false
     return peer.differences === 1 || !peer.isCaughtUpWith || sources.isUntried(peer)
   }
 
   private sendStatus(peer: ReplicaPeer, wantsAnswer: boolean, answerTo = 0): void {
-    const { at, state } = this.core
+    const { at, state, touch } = this.core
+    const base = this.comparisons.requestBase + (touch.isRestarting ? WANTS_TOUCH : 0)
     this.core.send(peer.name, {
       type: 'status',
       sum: state.entries.total,
       historySum: state.history.sum,
       clockMs: Math.max(0, Math.floor(at.wallMs)),
-      question: wantsAnswer ? this.comparisons.requestBase + Math.floor(this.elapsedMs) : 0,
+      question: wantsAnswer ? base + Math.floor(this.elapsedMs) : 0,
       answerTo,
       evidence: answerTo > 0 ? { endSum: state.entries.endSum } : undefined,
+      isOutOfTouch: answerTo >= WANTS_TOUCH && !touch.answer.isInTouch ? true : undefined,
     })
   }
 

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import {
   type Member,
   MemberLinks,
@@ -7,6 +8,7 @@ import {
 import { MAP_HANDLER, type ReplicaDriver } from '../driver/replica-driver.ts'
 import type { ForgetResult, StoreLinks } from '../store.ts'
 import type { Listeners } from '../watching/listeners.ts'
+import { MemberFollower } from './follow-members.ts'
 import { answerOperators, forgetEverywhere } from './operators.ts'
 
 /** The `form` that marks a request or response as bytes rather than JSON. */
@@ -74,6 +76,8 @@ export async function attach(
     driver.heard(from, data)
     return EMPTY_REPLY
   })
+  const label = Buffer.from(list.linkSecurity.label).toString()
+  const follower = new MemberFollower(list, driver.touch, label)
   driver.start(
     list.local.name,
     (member, data) => links.ask(member, MAP_HANDLER, { form: BYTES, data }).then(Boolean),
@@ -87,6 +91,7 @@ export async function attach(
     else driver.absent(name)
   }
   const onEvent = (event: MemberlistEvent): void => {
+    follower.onEvent(event)
     if (event.type === 'join' || event.type === 'update') updatePeer(event.member)
     if (event.type === 'fail' || event.type === 'leave' || event.type === 'forget') {
       driver.absent(event.member.name)
@@ -109,6 +114,7 @@ export async function attach(
     forget: (name) => forgetEverywhere(driver, list, links, name),
     async detach() {
       list.off('event', onEvent)
+      follower[Symbol.dispose]()
       // Otherwise the other members would wait for this member's keys.
       if (!list.internal.hasStopped) list.announce({ map: false })
       await closeOwn()

@@ -17,6 +17,7 @@ import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
 import type { ReplicaEvent } from '../replica/effects.ts'
 import type { KeyIndex } from '../replica/key-index.ts'
+import type { ReplicaPeer } from '../replica/peers.ts'
 import type { Replica } from '../replica/replica.ts'
 import { versionText, type Write } from '../replica/write.ts'
 import { checkSettings, type KvSettings } from '../settings.ts'
@@ -38,6 +39,7 @@ import { type Attachment, attach, replaceStore } from './attachment.ts'
 import { BaseStore, type BatchEntry, type BatchResult, type EntryPage } from './base-store.ts'
 import type { Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, sharedEntryOf, WrittenPut } from './entries.ts'
+import { outOfTouchRemedy } from './operator-protocol.ts'
 import type { StoreCopy } from './readiness.ts'
 
 /** The options of `openNativeStore`. */
@@ -158,6 +160,11 @@ export async function writeIf(
  */
 export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Promise<void> {
   if (store instanceof NativeStore) await store.handOver(timeoutMs)
+}
+
+type CheckedWrite = ReturnType<typeof checkWriteOptions> & {
+  readonly isConditional?: boolean
+  readonly witnesses?: readonly ReplicaPeer[]
 }
 
 /**
@@ -286,7 +293,7 @@ export class NativeStore extends BaseStore implements KvStore {
       isRelayed: true,
       peers: () => this.replica.peers.all.map(({ name }) => name),
       handOver: (member) => this.driver.handOver(member),
-      idle: () => this.conditionWaiters.idle(),
+      idle: () => this.conditionWaiters.idle().then(() => this.ackWaiters.idle()),
     }
   }
 
@@ -334,12 +341,15 @@ export class NativeStore extends BaseStore implements KvStore {
     if (signal?.aborted === true) throw abortedError(key, undefined)
     const isPlain = ifAbsent !== true && ifVersion === undefined && checkVersion === undefined
     if (isPlain && !this.replica.mustWait(key)) return this.writeNow(key, value, checked, signal)
+    if (!isPlain) this.checkInTouch(key)
     if (this.conditionWaiters.isFull) throw this.overload(this.conditionWaiters.size)
     // The caller may reuse its buffer while the write waits.
     const copy = value && Buffer.from(value)
     const { timeoutMs } = checked
+    const hasAcks = options.acks !== undefined
     const [isOrdered, bytes] = [checkVersion === undefined, copy?.length ?? 0]
     const check = (): void => {
+      if (!isPlain) this.checkInTouch(key)
       const current = this.replica.state.live(key, this.time)
       const version = current && versionText(current)
       checkVersion?.(version)
@@ -348,24 +358,37 @@ export class NativeStore extends BaseStore implements KvStore {
     const call = { key, ifVersion, isPlain, isOrdered, check, bytes, timeoutMs, signal }
     return this.conditionWaiters.wait(call, () => {
       this.checkKept()
-      this.checkLoad(checked.acks > 0 || checked.isTraced)
-      return this.writeNow(key, copy, checked, signal)
+      const witnesses = isPlain || hasAcks ? [] : this.replica.witnesses()
+      const byDefault = witnesses.length > 0 && { acks: 1, witnesses }
+      const settled = { ...checked, isConditional: !isPlain, ...byDefault }
+      this.checkLoad(settled.acks > 0 || settled.isTraced)
+      return this.writeNow(key, copy, settled, signal)
     })
+  }
+
+  private checkInTouch(key: string): void {
+    const { isInTouch, missing } = this.replica.touch.answer
+    if (isInTouch) return
+    const text = `This store is out of touch with the others, so it cannot check the condition on "${key}". Nothing was written.`
+    const inProgram = missing.length > 0 ? ' A program can call store.forget(name).' : ''
+    const message = `${text} ${outOfTouchRemedy(missing)}${inProgram}`
+    throw new KvError('ERR_KV_INCOMPLETE', message, { key, missing: [...missing] })
   }
 
   /** Changes the key before it returns. The promise waits for the disk, and for `acks`. */
   private async writeNow(
     key: string,
     value: Uint8Array | undefined,
-    checked: ReturnType<typeof checkWriteOptions>,
+    checked: CheckedWrite,
     signal: AbortSignal | undefined,
   ): Promise<WriteResult> {
-    const { acks, isTraced, timeoutMs } = checked
+    const { acks, isConditional, isTraced, timeoutMs } = checked
     const at = this.driver.instant()
     const current = this.replica.state.live(key, this.replica.clock.time(at))
     const write = this.replica.write(at, key, value, checked)
     const version = versionText(write)
-    const acked = acks > 0 ? this.ackWaiters.wait(write, acks, timeoutMs, signal) : undefined
+    const acked =
+      acks > 0 ? this.ackWaiters.wait(write, acks, timeoutMs, signal, isConditional) : undefined
     await this.stored()
     const { outcome, holders } = (await acked) ?? {
       outcome: 'enough',
@@ -378,25 +401,28 @@ export class NativeStore extends BaseStore implements KvStore {
       throw new KvError('ERR_KV_CLOSED', text, { key, version, holders })
     }
     if (outcome === 'timeout') {
-      const who = holders.length === 0 ? 'none' : holders.join(', ')
-      throw new KvError(
-        'ERR_KV_ACKS',
-        `"${key}" was written and is being replicated, but got ${holders.length} of the ${acks} requested ` +
-          `confirmations within ${timeoutMs} ms: ${who}.${this.shortageText(acks)}`,
-        { key, version, acks, holders },
-      )
+      const text = `"${key}" was written and is being replicated, but ${this.shortfall(checked, holders)}`
+      throw new KvError('ERR_KV_ACKS', text, { key, version, acks, holders })
     }
     return { version, existed: current !== undefined, holders }
   }
 
-  /** Returns a sentence to append if too few members count for `acks`, even if all confirm. */
-  private shortageText(acks: number): string {
+  /** Ends the sentence about a write whose confirmations did not come in time. */
+  private shortfall(
+    { acks, timeoutMs, witnesses }: CheckedWrite,
+    holders: readonly string[],
+  ): string {
+    if (witnesses !== undefined || holders.length >= acks) {
+      return `it was not confirmed within ${timeoutMs} ms, so another write on the same version may replace it. Read the key before you repeat the write.`
+    }
+    const who = holders.length === 0 ? 'none' : holders.join(', ')
+    const text = `got ${holders.length} of the ${acks} requested confirmations within ${timeoutMs} ms: ${who}.`
     const { all } = this.replica.peers
     const peers = all.filter(this.replica.confirmations.countsForAcks).length
-    if (peers >= acks) return ''
+    if (peers >= acks) return text
     const present = `${peers} other ${peers === 1 ? 'member' : 'members'} with a store`
     const others = peers < all.length ? ' (programs without a disk do not count)' : ''
-    return ` This member sees ${present}${others}, which is too few.`
+    return `${text} This member sees ${present}${others}, which is too few.`
   }
 
   /** Throws unless the store can accept this write now. Returns the options with their defaults. */
@@ -459,6 +485,9 @@ export class NativeStore extends BaseStore implements KvStore {
         return
       case 'confirmed':
         this.ackWaiters.confirmed(event.write, event.member)
+        return
+      case 'unconfirmable':
+        this.ackWaiters.release(event.write)
         return
       case 'spread':
         this.listeners.enqueue('spread', event.spread)

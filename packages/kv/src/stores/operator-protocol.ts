@@ -69,6 +69,13 @@ export function forgetCommand(names: readonly string[], maxLength = 3_000): stri
   )
 }
 
+/** What to do about a store that is out of touch, given the stores that it is missing. */
+export function outOfTouchRemedy(missing: readonly string[]): string {
+  if (missing.length === 0) return 'It is catching up after its restart, so try again in a moment.'
+  const [they, are] = missing.length === 1 ? ['it', 'is'] : ['they', 'are']
+  return `Use another store, or bring back ${namesText(missing)}. If ${they} ${are} gone for good, run \`${forgetCommand(missing)}\`.`
+}
+
 /** What to do about members that went away before a store had copied their keys. */
 export function lostSourceRemedy(names: readonly string[]): string {
   return `Bring back ${namesText(names)} with the data. If that data is gone for good, run \`${forgetCommand(names, reportLimits.text / 2)}\`, and import a backup.`

@@ -6,6 +6,7 @@ import { globalClock, globalNow, unlessStandstill } from '@hearsay/memberlist/in
 import { checkRange } from '../checks.ts'
 import { KvError } from '../errors.ts'
 import { type CopyAnswer, isCopied, type Search } from '../replica/copy-machine.ts'
+import type { Touch } from '../replica/touch.ts'
 import type { ReadyOptions, ReadyResult } from '../store.ts'
 import { namesText } from './names-text.ts'
 
@@ -37,7 +38,9 @@ export interface StoreCopy {
   damaged(): void
   /** Sets `CopySources.isWaiting`. The Go example's protocol lacks this and the calls below. */
   setWaiting?(isWaiting: boolean): void
-  /** Gives up on the keys of a member that went away. Returns whether they were awaited. */
+  /** Says whether enough of the other stores are within reach to vouch for the keys. */
+  readonly touch?: Touch
+  /** Gives up on a member that went away, and on its keys. Returns whether we were missing either. */
   forget?(member: string): boolean
   /** Whether the store has read enough clocks to compute expiry times, given this many peers. */
   isClockChecked?(peers: number): boolean

@@ -24,6 +24,11 @@ export const FIRST_HANDOVER_REQUEST = 2 ** 42
 /** Adding this to the number of a `compare` also asks for `copied`, `unfinished` and `awaited`. */
 export const WANTS_COPIES = 2 ** 43
 
+/** Adding this to the `question` of a `status` also asks for `isOutOfTouch`. */
+export const WANTS_TOUCH = 2 ** 43
+/** Adding this to the number of a `propose` says that its sender understands `decline`. */
+export const WANTS_DECLINES = 2 ** 43
+
 export const MAX_TICKET = 2 ** 48
 
 const numbers = list(uint())
@@ -50,6 +55,8 @@ const bodies = {
     question: uint(),
     answerTo: uint(),
     evidence: optional(record({ endSum: uint() })),
+    /** Left out if the sender is in touch, and unless the question has `WANTS_TOUCH`. */
+    isOutOfTouch: optional(flag),
   }),
   /**
    * Carries the sender's new writes, or answers a `fetch`. Writes without their values are
@@ -144,6 +151,8 @@ const bodies = {
     objections: numbers,
     writes,
   }),
+  /** The sender cannot confirm the writes with these digests: it is full, or its disk is failing. */
+  decline: record({ digests: numbers }),
 }
 
 type Bodies = typeof bodies

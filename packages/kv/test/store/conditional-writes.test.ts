@@ -71,7 +71,7 @@ describe('A conditional write at a member that has missed a write', () => {
     const { stores, errorOf, unseen } = await joined({}, {})
     const { version } = await unseen((store) => store.put('key', 'theirs'))
     const result = await errorOf(stores[0].delete('key', { ifVersion: version }))
-    expect(result).toMatchObject({ existed: true, holders: [] })
+    expect(result).toMatchObject({ existed: true, holders: ['host2'] })
   })
 
   it('succeeds if it expects no key, and has missed the delete', async () => {

@@ -1,5 +1,5 @@
 import type { KeyValueStore } from '@hearsay/kv'
-import { copyOf, type Lack, lostSourceRemedy, type StoreCopy } from '@hearsay/kv/internal'
+import { copyOf, lostSourceRemedy, outOfTouchRemedy, type StoreCopy } from '@hearsay/kv/internal'
 import { httpLimits } from '../../contract/limits.ts'
 import { namesText } from '../../output/names-text.ts'
 import type { DataDirectory } from '../disk/data-directory.ts'
@@ -14,11 +14,14 @@ const reasons = {
   full: 'its store had no room for some keys',
   interrupted: 'it has not copied the keys of a member that went away',
   alone: 'it is alone, and has not copied the keys of the other members',
+  'out-of-touch': 'it is out of touch with the other stores',
   'cut-off': 'it is cut off from the other members',
 }
 
-/** A store knows only its peers. The agent adds that it misses members that it should have. */
-type Reason = Exclude<Lack, 'copying'> | 'alone' | 'cut-off'
+export const cutOffRemedy =
+  'Use another agent, or check the network. If the others are gone for good, run `hearsay forget NAME` for each (`hearsay doctor` names them).'
+
+type Reason = keyof typeof reasons
 
 /**
  * Says why this agent may lack keys, and what its operator can do. An incomplete export must not
@@ -43,17 +46,19 @@ export class Completeness {
 
   /** Why keys may be missing, or undefined if there is no sign of that. A lag is no such sign. */
   get reason(): Reason | undefined {
-    const { firstCopy, readyWhenCutOff, reportsCutOff } = this.readiness
+    const { contact, firstCopy, readyWhenCutOff, reportsCutOff } = this.readiness
     const { lack, peers } = this.copy.copyAnswer()
     if (lack === 'damaged' || lack === 'full') return lack
     if (firstCopy.lostSources.length > 0) return 'interrupted'
-    if (firstCopy.isIncomplete) {
-      if (peers.length > 0) return 'behind'
-      if (!this.wasLast) return 'alone'
-      // A restart erases the failures that made this agent report `cut-off`, but proves nothing.
-      if (!readyWhenCutOff && (this.data?.expectedMembers().length ?? 0) > 1) return 'cut-off'
-    }
-    return reportsCutOff ? 'cut-off' : undefined
+    if (firstCopy.isIncomplete && peers.length > 0) return 'behind'
+    if (firstCopy.isIncomplete && !this.wasLast) return 'alone'
+    const touch = contact.touch?.answer
+    // The survivor of two must still be able to make its backup.
+    if (touch?.isInTouch === false && !touch.isTie) return 'out-of-touch'
+    // The Go example's store does not remember its peers, so the saved members stand in for them.
+    const missed = firstCopy.isIncomplete && !touch ? (this.data?.expectedMembers().length ?? 0) : 0
+    if (missed > 1 && !readyWhenCutOff) return 'cut-off'
+    return reportsCutOff && contact.awaitsVerdicts ? 'cut-off' : undefined
   }
 
   /**
@@ -78,7 +83,10 @@ export class Completeness {
   explain(reason: Reason): { incomplete: string; remedy?: string } {
     const { damagedFolder, data, readiness } = this
     const incomplete = reasons[reason]
-    if (reason === 'cut-off') return { incomplete, remedy: this.cutOffRemedy }
+    if (reason === 'cut-off') return { incomplete, remedy: cutOffRemedy }
+    if (reason === 'out-of-touch') {
+      return { incomplete, remedy: outOfTouchRemedy(readiness.contact.touch?.answer.missing ?? []) }
+    }
     if (reason === 'interrupted') {
       return { incomplete, remedy: lostSourceRemedy(readiness.firstCopy.lostSources) }
     }
@@ -100,10 +108,5 @@ export class Completeness {
       incomplete: missing.length > 0 ? `it cannot reach ${namesText(missing)}` : incomplete,
       remedy: `If the other members still run, check the connection to them. If they are gone for good, ${steps}.`,
     }
-  }
-
-  get cutOffRemedy(): string {
-    const caution = this.data ? '' : ' This one has no data directory, so a restart loses its keys.'
-    return `Use another agent, or check the network. If the others are gone for good, run \`hearsay forget NAME\` for each (\`hearsay doctor\` names them). An agent that runs with --ready-when-cut-off goes on alone.${caution}`
   }
 }

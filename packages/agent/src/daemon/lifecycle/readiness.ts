@@ -1,9 +1,9 @@
 import type { KeyValueStore } from '@hearsay/kv'
 import { lacksDescriptors } from '@hearsay/kv/internal'
 import type { MemberlistEvent } from '@hearsay/memberlist'
-import { isVisitor } from 'hearsay/internal'
 import type { ReadinessReason } from '../../contract/schemas.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { Contact } from './contact.ts'
 import { FirstCopy } from './first-copy.ts'
 import { JoinRefusal } from './join-refusal.ts'
 
@@ -41,6 +41,7 @@ const texts = {
  */
 export class Readiness {
   readonly firstCopy: FirstCopy
+  readonly contact: Contact
   readonly joinRefusal: JoinRefusal
   isLeaving = false
   /**
@@ -64,16 +65,8 @@ export class Readiness {
   isDataGone = false
   /** The value of the flag `--ready-when-cut-off`. */
   readyWhenCutOff = false
-  /** True while no member answers this agent, even if none counts as failed yet. */
-  private isUnheard = false
   private readonly list: AgentMemberlist
   private readonly store: KeyValueStore
-  /**
-   * The members that have failed and not come back. An agent that is alone counts as cut off if
-   * this set has at least two members. That state must not end just because the gossip protocol
-   * forgets them. So we ignore `forget` events while the agent is alone.
-   */
-  private readonly failed = new Set<string>()
   /**
    * Whether the store has caught up with the other members once. From then on, falling behind does
    * not make the agent unready, because such a lag is normally short. It is reset when the agent is
@@ -86,20 +79,10 @@ export class Readiness {
     this.store = store
     this.firstCopy = new FirstCopy(store, this)
     this.joinRefusal = new JoinRefusal(list)
+    this.contact = new Contact(list, store, () => {
+      this.hasCaughtUp = false
+    })
     list.on('event', (event) => this.onEvent(event))
-  }
-
-  dismissed(name: string): void {
-    this.failed.delete(name)
-  }
-
-  /**
-   * Records whether all members have stopped answering this agent. `Diagnosis` detects that long
-   * before the gossip protocol declares them failed.
-   */
-  foundCutOff(isCutOff: boolean): void {
-    this.isUnheard = isCutOff
-    if (isCutOff) this.hasCaughtUp = false
   }
 
   /** The reasons why the agent is not ready. The list is empty when it is ready. */
@@ -123,20 +106,13 @@ export class Readiness {
   }
 
   get reportsCutOff(): boolean {
-    return this.isCutOff && !this.keepsServing
+    return this.contact.isCutOff && !this.keepsServing
   }
 
   private get awaitsMembers(): boolean {
     if (this.joinRefusal.state.is === 'checking') return true
-    return this.firstCopy.expectsCallers || (this.isJoining && this.isAlone && !this.hasCaughtUp)
-  }
-
-  private get isAlone(): boolean {
-    return this.list.members.length <= 1
-  }
-
-  private get isCutOff(): boolean {
-    return this.isUnheard || (this.isAlone && this.failed.size > 1)
+    const isAlone = this.list.members.length <= 1
+    return this.firstCopy.expectsCallers || (this.isJoining && isAlone && !this.hasCaughtUp)
   }
 
   /**
@@ -156,7 +132,7 @@ export class Readiness {
     // A full store cannot catch up, so its lag does not make the agent unready. The log and
     // `hearsay doctor` report a full store instead.
     if (peersAhead > 0 && !full) return peersAhead
-    this.hasCaughtUp = !this.isJoining && !this.isSeeking && !this.isCutOff
+    this.hasCaughtUp = !this.isJoining && !this.isSeeking && !this.contact.isCutOff
     return 0
   }
 
@@ -169,22 +145,5 @@ export class Readiness {
     }
     // The members are saved when one goes away, with the verdict whether we have all keys.
     if (event.type === 'fail' || event.type === 'leave') this.firstCopy.update()
-    switch (event.type) {
-      case 'fail':
-        if (isVisitor(event.member.name)) return
-        this.failed.add(event.member.name)
-        if (this.isCutOff) this.hasCaughtUp = false
-        return
-      case 'join':
-      case 'alive':
-      case 'leave':
-        this.failed.delete(event.member.name)
-        return
-      case 'forget':
-        if (!this.isAlone) this.failed.delete(event.member.name)
-        return
-      default:
-        return
-    }
   }
 }

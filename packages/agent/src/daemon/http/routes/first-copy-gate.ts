@@ -3,6 +3,7 @@ import { presence } from '../../../contract/basic-schemas.ts'
 import { allowIncompleteHeader, incompleteHeader } from '../../../contract/incomplete-header.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
 import { translations } from '../../../contract/problem-codes.ts'
+import { cutOffRemedy } from '../../lifecycle/completeness.ts'
 import type { RequestKind } from '../../lifecycle/first-copy.ts'
 import type { Replied, Route } from '../routing/route.ts'
 import type { HttpExchange, RequestHead } from '../server/exchange.ts'
@@ -18,10 +19,11 @@ const incomplete = { [incompleteHeader]: 'true' }
  * Wraps routes so that requests that depend on existing keys wait, for a limited time, until a
  * starting agent has copied the other members' keys. Otherwise a key that is not copied yet would
  * be reported as missing. After that time, a read that would report a key as missing is refused. Any
- * other response that is sent before the copy is complete gets the header `Hearsay-Incomplete`.
+ * other response that is sent before the copy is complete gets the header `Hearsay-Incomplete`. So
+ * does a read at an agent that is out of touch.
  */
 export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): Route[] {
-  const copy = agent.readiness.firstCopy
+  const { contact, firstCopy: copy } = agent.readiness
   return routes.map((route) => {
     const early = async (...input: Parameters<Route['run']>): Promise<Replied> => {
       const [exchange, parameters] = input
@@ -29,9 +31,10 @@ export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): 
       const isKeyHere = () => hasKey(agent, requestedKey(parameters, parseQuery(exchange.search)))
       const kind = kindOf(route, exchange, isKeyHere)
       if (kind !== undefined && copy.holds(kind)) await copy.wait(kind, exchange.gone)
-      if (!copy.isIncomplete) return await route.run(...input)
+      const isMarked = copy.isIncomplete || (contact.isStale && kind === 'read')
+      if (!isMarked) return await route.run(...input)
       try {
-        if (kind === 'read' && claimsAbsence(route, exchange, isKeyHere))
+        if (copy.isIncomplete && kind === 'read' && claimsAbsence(route, exchange, isKeyHere))
           checkKnown(agent, exchange)
         return markedReply(await route.run(...input))
       } catch (error) {
@@ -39,7 +42,9 @@ export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): 
       }
     }
     const run: Route['run'] = (exchange, parameters, room) =>
-      copy.isOver ? route.run(exchange, parameters, room) : early(exchange, parameters, room)
+      copy.isOver && !contact.isStale
+        ? route.run(exchange, parameters, room)
+        : early(exchange, parameters, room)
     return { ...route, run }
   })
 }
@@ -117,10 +122,11 @@ export function checkCopied({ readiness: { firstCopy } }: AgentServices): void {
 
 /** Refuses a conditional write, if the other members may know better whether the condition holds. */
 export function checkDecidable(agent: AgentServices, key: string): void {
-  const { firstCopy, reportsCutOff } = agent.readiness
-  if (reportsCutOff) {
+  const { contact, firstCopy, reportsCutOff } = agent.readiness
+  // Once gossip has its verdicts, the store decides by itself, and names the missing stores.
+  if (reportsCutOff && contact.awaitsVerdicts) {
     const text = 'This member is cut off, so it cannot check the condition. Nothing was changed.'
-    const hint = agent.completeness.cutOffRemedy
+    const hint = cutOffRemedy
     throw new HttpProblem('ERR_KV_INCOMPLETE', text, { hint, headers: { 'retry-after': '1' } })
   }
   if (firstCopy.isSettled) return

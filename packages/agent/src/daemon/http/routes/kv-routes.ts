@@ -54,7 +54,7 @@ const conditionProblem = {
 }
 const writeProblems = {
   ...conditionProblem,
-  503: 'Too many writes are under way, this one depends on keys that are still being copied, or its condition cannot be checked because this member is cut off or another did not answer; nothing was changed, Retry-After says when to try again',
+  503: 'Too many writes are under way, this one depends on keys that are still being copied, or its condition cannot be checked because this member is out of touch or another did not answer; nothing was changed, Retry-After says when to try again',
   504: 'Too few members confirmed in time. The key is written, and `holders` lists the members that have it',
   507: 'The store has no room for this value or a newer one, or cannot be written; nothing was changed',
 }
@@ -71,6 +71,8 @@ export function kvRoutes(agent: AgentServices): Route[] {
     maxReaders: httpLimits.watchers,
     warn: (text) => agent.log.warn(text),
   })
+  // A watch would otherwise look healthy while it misses changes. Its client can try another agent.
+  agent.readiness.contact.onStale = () => streams.endAll()
   return afterFirstCopy(agent, [
     route({
       call: 'GET /v1/kv/{key...}',
@@ -90,7 +92,8 @@ export function kvRoutes(agent: AgentServices): Route[] {
           'Hearsay-Origin': 'The member that accepted the write, percent-encoded',
           'Hearsay-Modified-At': 'When the value was written, in ISO 8601',
           'Hearsay-Expires-At': 'When the key expires, in ISO 8601',
-          'Hearsay-Incomplete': 'Set if this member has not copied all keys from the others yet',
+          'Hearsay-Incomplete':
+            'Set if this member has not copied all keys from the others yet, or is out of touch with them',
         },
       },
       otherAnswers: [

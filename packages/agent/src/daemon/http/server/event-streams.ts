@@ -65,6 +65,10 @@ export class EventStreams {
     })
   }
 
+  endAll(): void {
+    for (const reader of this.readers) reader.end()
+  }
+
   private readonly shareBytes = (): number =>
     Math.min(httpLimits.behindBytes, httpLimits.allBehindBytes / this.readers.size)
 
