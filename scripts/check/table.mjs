@@ -139,6 +139,7 @@ const untimed = [
   check('guarantees', 'store-faults', () => storeFaults('--seeds=200')),
   check('guarantees', 'store-lines', () => storeFaults('--seeds=12', '--slow-lines')),
   check('guarantees', 'store-conditions', () => storeFaults('--seeds=30', '--conditional')),
+  check('guarantees', 'store-deploys', () => storeFaults('--seeds=15', '--deploys')),
   check('manual', 'simulator-outputs', simulatorOutputs),
   check('sources', 'swarm', () => swarm(1, 10)),
   slow('guarantees', 'deployments-slow', () => deployments(`--from=${firstSeed()}`)),
@@ -155,6 +156,9 @@ const untimed = [
   ),
   slow('guarantees', 'store-conditions-slow', () =>
     storeFaults('--seeds=2000', `--from=${firstSeed(2_000)}`, '--conditional'),
+  ),
+  slow('guarantees', 'store-deploys-slow', () =>
+    storeFaults('--seeds=500', `--from=${firstSeed(500)}`, '--deploys'),
   ),
   slow('guarantees', 'store-lines-slow', () =>
     storeFaults('--seeds=300', `--from=${firstSeed()}`, '--slow-lines'),

@@ -35,7 +35,8 @@ export class Cluster {
     return this.world.scheduler.run(ms, () => {
       this.checker.afterStep()
       this.copies.afterStep()
-      if (this.world.plan.isConditional === true) this.conditions.afterStep()
+      const { isConditional, isDeploying } = this.world.plan
+      if (isConditional === true && isDeploying !== true) this.conditions.afterStep()
     })
   }
 
@@ -91,6 +92,7 @@ export class Cluster {
       member.log(`stops (${how})${where}`)
       process.isAlive = false
       member.process = undefined
+      member.lastStop = how
       if (how === 'power loss') member.disk.losePower()
       this.checker.stopped(member)
       this.network.stopped(member)

@@ -4,6 +4,7 @@
 //   npm run store-faults -- --versions release       all members on the last release; or today, mixed
 //   npm run store-faults -- --slow-lines             with large values on slow lines
 //   npm run store-faults -- --conditional            with clients that race with conditional writes
+//   npm run store-faults -- --deploys                with conditional writes during deploys and cuts
 //   npm run store-faults -- --seed 17                replays one seed and prints its trace
 //   npm run store-faults -- --seed 17 --shrink       the same, without the steps that do not matter
 //   npm run store-faults -- --seed 17 --details      also prints statuses and disk operations
@@ -14,6 +15,7 @@ import { setImmediate } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { loadBuilds } from './builds.ts'
 import { EXCUSES } from './checker.ts'
+import { drawDeployPlan } from './conditional/deploys.ts'
 import { drawConditionalPlan } from './conditional/plan.ts'
 import { drawPlan, FAULTS, type Plan } from './plan.ts'
 import { describe, type Outcome, runPlan, shrink } from './run.ts'
@@ -31,6 +33,7 @@ const { values } = parseArgs({
     versions: text,
     'slow-lines': flag,
     conditional: flag,
+    deploys: flag,
     shrink: flag,
     details: flag,
   },
@@ -64,13 +67,13 @@ function choicesOf<Choice extends string>(
 const faults = choicesOf('faults', FAULTS)
 const versions = choicesOf('versions', ['today', 'mixed', 'release'] as const)?.[0]
 const hasSlowLines = values['slow-lines']
-const isConditional = values.conditional === true
-if (isConditional && (faults !== undefined || hasSlowLines === true))
-  refuse('--conditional has its own faults, and takes neither --faults nor --slow-lines.')
+const mode = (['conditional', 'deploys'] as const).find((name) => values[name] === true)
+if (mode !== undefined && (faults !== undefined || hasSlowLines === true))
+  refuse(`--${mode} has its own faults, and takes neither --faults nor --slow-lines.`)
 const planOf = (seed: number): Plan =>
-  isConditional
-    ? drawConditionalPlan(seed, versions)
-    : drawPlan(seed, { faults, versions, hasSlowLines })
+  mode === undefined
+    ? drawPlan(seed, { faults, versions, hasSlowLines })
+    : { conditional: drawConditionalPlan, deploys: drawDeployPlan }[mode](seed, versions)
 const [from, seeds] = [numberOf('from', 1), numberOf('seeds', 1_000)]
 const jobs = numberOf('jobs', Math.min(availableParallelism(), 8, Math.ceil(seeds / 500)))
 
@@ -141,7 +144,7 @@ async function runAll(): Promise<void> {
       values[name] === undefined ? [] : `--${name} ${values[name]} `,
     )
     if (hasSlowLines === true) options.push('--slow-lines ')
-    if (isConditional) options.push('--conditional ')
+    if (mode !== undefined) options.push(`--${mode} `)
     console.log(`Replay a seed with: npm run store-faults -- ${options.join('')}--shrink --seed N`)
   }
   const steps = outcomes.reduce((sum, outcome) => sum + outcome.steps, 0)

@@ -5,11 +5,11 @@ import { Generator } from '../../../packages/virtual/src/generator.ts'
 import type { Version } from './builds.ts'
 import { damage } from './disk/damage.ts'
 import { Disk, type Folder } from './disk/disk.ts'
-import type { ClientWrite, DiskFate, Kind } from './plan.ts'
+import type { ClientWrite, DiskFate, Kind, Stop } from './plan.ts'
 import type { VirtualProcess } from './scheduler.ts'
 import type { World } from './world.ts'
 
-export const NAMES = 'abcd'
+export const NAMES = 'abcdefghijklmnopqrstuvwxyz'
 
 export interface OpenStore {
   readonly driver: ReplicaDriver
@@ -34,7 +34,11 @@ export class Member {
   readonly kind: Kind
   readonly disk: Disk
   readonly memory: { readonly room: number; tombstones: number; bytes: number }
+  /** Its gossip address, which a successor may take over. */
+  host: string
   process: MemberProcess | undefined
+  /** How its last process ended. */
+  lastStop: Stop['how'] | undefined
   clockAheadMs = 0
   dataLosses = 0
   /** Whether its next start finds the data in format 1. */
@@ -47,6 +51,7 @@ export class Member {
     const { plan } = world
     this.world = world
     this.name = NAMES[index]
+    this.host = `10.0.0.${index + 1}`
     this.kind = plan.kinds[index]
     this.disk = new Disk(plan.isInSmallParts ? 5 : 10_000)
     this.random = new Generator(plan.seed, 'member', index)

@@ -3,6 +3,7 @@
 import type { Write } from '../../../packages/kv/src/internal.ts'
 import { Generator } from '../../../packages/virtual/src/generator.ts'
 import type { Checker } from './checker.ts'
+import { type Departure, MemberView } from './conditional/member-view.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
 import { SlowLines } from './slow-lines.ts'
 import type { World } from './world.ts'
@@ -23,6 +24,8 @@ export class Network {
   private readonly checker: Checker
   private readonly random: Generator
   private readonly cuts = new Set<string>()
+  /** Only plans with conditional writes tell a store why a member has gone. */
+  private readonly views = new WeakMap<MemberProcess, MemberView>()
   private readonly lastArrivals = new Map<string, number>()
 
   constructor(world: World, members: readonly Member[], checker: Checker) {
@@ -87,9 +90,11 @@ export class Network {
   }
 
   started(member: Member, isNoticed: boolean): void {
+    if (member.process !== undefined && this.world.plan.isConditional === true)
+      this.views.set(member.process, new MemberView(member.process))
     for (const other of this.others(member)) {
       const { process } = other
-      if (isNoticed) process?.after(0, () => process.driver?.absent(member.name))
+      if (isNoticed) process?.after(0, () => this.unlist(process, member))
       this.review(member, other, this.random.chance(0.8) ? 1_000 : 8_000)
     }
   }
@@ -140,10 +145,24 @@ export class Network {
         if (isThere === (peer !== undefined)) return
         observer.log(`sees ${subject.name} ${isThere ? 'come' : 'go'}`)
         if (driver.replica.peers.all.length === 0) this.checker.metFirstPeer(observer)
-        if (isThere) driver.present(subject.name, { answersConditions })
-        else driver.absent(subject.name)
+        if (isThere) {
+          this.views.get(process)?.came(subject)
+          driver.present(subject.name, { answersConditions })
+        } else this.unlist(process, subject)
       })
     }
+  }
+
+  private unlist(observer: MemberProcess, subject: Member): void {
+    this.views.get(observer)?.went(subject, this.departureOf(subject, observer.member))
+    observer.driver?.absent(subject.name)
+  }
+
+  /** A cut hides both a goodbye and a crash. */
+  private departureOf({ lastStop, name, process }: Member, observer: Member): Departure {
+    if (process !== undefined || this.cuts.has(name + observer.name)) return 'fail'
+    if (lastStop === 'close') return 'leave'
+    return lastStop === 'kill' ? 'crash' : 'fail'
   }
 
   private others(member: Member): Member[] {

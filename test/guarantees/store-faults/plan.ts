@@ -81,7 +81,7 @@ export interface ClientAttempt {
   readonly readAt: number
   readonly key: string
   readonly how: 'put' | 'delete' | 'plain put'
-  readonly acks: number
+  readonly acks: number | undefined
 }
 
 export type Step =
@@ -130,6 +130,8 @@ export interface Plan {
   readonly hasLargeValues: boolean
   /** Whether this is a plan of `conditional/plan.ts`. */
   readonly isConditional?: boolean
+  /** Whether `conditional/deploys.ts` plays the seed, instead of the steps. */
+  readonly isDeploying?: boolean
   readonly firstWrites: readonly Step[]
   readonly steps: readonly Step[]
 }

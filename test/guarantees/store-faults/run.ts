@@ -3,6 +3,7 @@ import type { Builds, Version } from './builds.ts'
 import type { Excuse, Violation } from './checker.ts'
 import { Cluster } from './cluster.ts'
 import { contend } from './conditional/contention.ts'
+import { Deploys } from './conditional/deploys.ts'
 import { NAMES, named } from './member.ts'
 import { DAY_MS, FEW_ORIGINS, type Plan, type Start, type Step } from './plan.ts'
 import { type Tracing, World } from './world.ts'
@@ -44,17 +45,22 @@ export async function runPlan(
   const cluster = new Cluster(new World(plan, builds, tracing))
   const { checker, world } = cluster
   const { scheduler, trace } = world
-  await storeFirstData(cluster)
-  for (const step of plan.steps) {
-    if (checker.violations.length === 0) await play(cluster, step)
-  }
-  if (checker.violations.length === 0) await settle(cluster)
+  await (plan.isDeploying === true ? new Deploys(cluster).run() : playSteps(cluster))
   return {
     violations: checker.violations,
     excuses: [...checker.excuses],
     trace,
     steps: scheduler.steps,
   }
+}
+
+async function playSteps(cluster: Cluster): Promise<void> {
+  const { checker, world } = cluster
+  await storeFirstData(cluster)
+  for (const step of world.plan.steps) {
+    if (checker.violations.length === 0) await play(cluster, step)
+  }
+  if (checker.violations.length === 0) await settle(cluster)
 }
 
 function plainStart(version: Version): Start {
@@ -140,7 +146,7 @@ export function describe(step: Step): string {
     if (name === 'do') return String(value)
     return name === 'member'
       ? NAMES[Number(value)]
-      : `${name}=${JSON.stringify(value).replaceAll('"', '')}`
+      : `${name}=${JSON.stringify(value ?? 'default').replaceAll('"', '')}`
   })
   return fields.join(' ')
 }

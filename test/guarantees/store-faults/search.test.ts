@@ -1,6 +1,7 @@
 // @module-tag simulation
 import { beforeAll, expect, it } from 'vitest'
 import { type Builds, loadBuilds, loadMutant, type Mutation } from './builds.ts'
+import { drawDeployPlan } from './conditional/deploys.ts'
 import { drawConditionalPlan } from './conditional/plan.ts'
 import { EXCUSED, GUARDED, STALE_COPY } from './pinned.ts'
 import { drawPlan, type Fault } from './plan.ts'
@@ -57,6 +58,38 @@ it.for<[string, Mutation, string]>([
 ])('the search with conditional writes finds a store that %s', async ([, mutation, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawConditionalPlan(seed, 'today')
+  const finds = async (seed: number) =>
+    (await runPlan(planOf(seed), mutant)).violations.some((each) => each.kind === kind)
+  let seed = 1
+  while (seed <= 50 && !(await finds(seed))) seed++
+  expect(seed).toBeLessThanOrEqual(50)
+  expect((await runPlan(planOf(seed), builds)).violations).toEqual([])
+})
+
+it.for<[string, Mutation, string]>([
+  [
+    'takes a failure for the end of a store',
+    ['stores/follow-members.ts', 'touch.failed(member.name)', 'touch.ended(member.name)'],
+    'stale',
+  ],
+  [
+    'forgets the other stores in a restart',
+    ['replica/touch.ts', 'this.stored?.label === label', 'false'],
+    'stale',
+  ],
+  [
+    'ignores the crash watch',
+    ['stores/follow-members.ts', 'list.internal.crashListeners.add(this.ended)', ''],
+    'starved',
+  ],
+  [
+    'never drops a lost store',
+    ['stores/follow-members.ts', 'touch.gossipForgot(member.name)', '{}'],
+    'starved',
+  ],
+])('the search with deploys finds a store that %s', async ([, mutation, kind]) => {
+  const mutant = await loadMutant([mutation])
+  const planOf = (seed: number) => drawDeployPlan(seed, 'today')
   const finds = async (seed: number) =>
     (await runPlan(planOf(seed), mutant)).violations.some((each) => each.kind === kind)
   let seed = 1

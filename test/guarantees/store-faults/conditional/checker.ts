@@ -148,7 +148,7 @@ export class ConditionChecker {
     // Another call of the same step may have deleted the key again, but no version ever returns.
     if (code === 'ERR_KV_CONDITION' && store.get(key)?.version === expected)
       this.report('refused', `${name} was refused, although its condition holds`)
-    else if (code !== 'ERR_KV_CONDITION' && code !== 'ERR_KV_TIMEOUT')
+    else if (!['ERR_KV_CONDITION', 'ERR_KV_INCOMPLETE', 'ERR_KV_TIMEOUT'].includes(code))
       this.report('refused', `${name} failed: ${message}`)
   }
 

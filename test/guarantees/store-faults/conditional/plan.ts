@@ -30,7 +30,7 @@ export function drawConditionalPlan(seed: number, given?: Plan['versions']): Pla
       const how = key.startsWith('once') ? 'put' : random.pick(kinds)
       const readAt = random.chance(0.8) ? member : random.pick(members)
       return [
-        { do: 'attempt', member, readAt, key, how, acks: random.pick([0, 0, 1]) },
+        { do: 'attempt', member, readAt, key, how, acks: random.pick([undefined, 0, 1]) },
         { do: 'wait', ms: random.pick([0, delayMs * random.between(0, 3)]) },
       ]
     }).flat()
