@@ -16,9 +16,10 @@ export async function sender(values = 200, valueBytes = 10_000) {
   const list = {
     announce() {},
     on() {},
-    local: { name: 'a' },
+    local: { name: 'a', host: '10.0.0.1', port: 7_946 },
     members: [],
-    internal: { messages: link },
+    linkSecurity: { label: new Uint8Array() },
+    internal: { messages: link, crashListeners: new Set() },
   }
   const pending = []
   const ask = (_member, _name, { data }) => new Promise((end) => pending.push({ data, end }))

@@ -93,9 +93,9 @@ export class FirstCopy implements Disposable {
     return this.answer.lack === 'interrupted' ? this.answer.lost : []
   }
 
-  /** Gives up on a member that went away. Returns whether the store was missing it or its keys. */
+  /** Gives up on the keys of a lost source. Returns whether the agent was waiting for them. */
   dismiss(member: string): boolean {
-    if (this.copy.forget?.(member) !== true) return false
+    if (this.isSettled || this.copy.forget?.(member) !== true) return false
     this.update()
     return true
   }
