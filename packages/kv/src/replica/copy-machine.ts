@@ -16,7 +16,7 @@ const FULL_NOTICE_MS = 45_000
  *   last until it has caught up with its peers, so they are remembered if all peers go away.
  * - `behind`: a peer has writes that have not arrived. That is normal for a moment.
  */
-export type Lack = 'copying' | 'interrupted' | 'damaged' | 'full' | 'behind'
+type Lack = 'copying' | 'interrupted' | 'damaged' | 'full' | 'behind'
 
 /** What a store knows about its copy of the other members' keys. */
 export interface CopyEvidence {
@@ -41,6 +41,8 @@ export interface CopyAnswer extends CopyEvidence {
   readonly lack: Lack | undefined
   /** Whether nothing is left to copy, but a running cluster may be about to contact us. */
   readonly isSearching: boolean
+  /** The lost sources that have gone since a `Search` last asked. */
+  readonly newlyGone?: readonly string[]
 }
 
 /** A caller that waits for the first copy passes this, at least twice a second. */
@@ -71,6 +73,7 @@ export class CopyMachine {
   private loss: 'damaged' | 'full' | undefined
   private refusedAt = Number.NEGATIVE_INFINITY
   private needsRoom = false
+  private gone: readonly string[] = []
 
   get hasLoss(): boolean {
     return this.loss !== undefined
@@ -103,7 +106,11 @@ export class CopyMachine {
     if (isCaughtUp && hasNoticed && !this.needsRoom) this.loss = undefined
     const lack = this.loss ?? (ahead.length > 0 ? 'behind' : undefined)
     const answer = { ...evidence, lack, isSearching: false } as const
-    return search === undefined ? answer : this.firstCopy(now, answer, search)
+    if (search === undefined) return answer
+    const before = this.gone
+    this.gone = evidence.lost.filter((name) => !peers.includes(name))
+    const newlyGone = this.gone.filter((name) => !before.includes(name))
+    return this.firstCopy(now, { ...answer, newlyGone }, search)
   }
 
   private firstCopy(now: number, answer: CopyAnswer, { searchMs, isJoining }: Search): CopyAnswer {
@@ -124,4 +131,16 @@ export class CopyMachine {
 /** Whether the first copy is over. A later loss or lag does not undo that. */
 export function isCopied({ lack, isSearching }: CopyAnswer): boolean {
   return lack !== 'copying' && lack !== 'interrupted' && !isSearching
+}
+
+/**
+ * Whether a store that has been watched for this long is really behind. Under a steady stream of
+ * large writes, some peer is always ahead. That is a mere lag if the store has room, has caught up
+ * with each peer once, and still receives those writes.
+ */
+export function isBehind(
+  { awaited, idleMs, isFull, lack }: CopyAnswer,
+  watchedMs: number,
+): boolean {
+  return lack === 'behind' && (isFull || awaited.length > 0 || idleMs >= watchedMs)
 }

@@ -1,5 +1,5 @@
 import type { KeyValueStore } from '@hearsay/kv'
-import { copyOf, lostSourceRemedy, outOfTouchRemedy, type StoreCopy } from '@hearsay/kv/internal'
+import { copyOf, isBehind, lostSourceRemedy, type StoreCopy } from '@hearsay/kv/internal'
 import { httpLimits } from '../../contract/limits.ts'
 import { namesText } from '../../output/names-text.ts'
 import type { DataDirectory } from '../disk/data-directory.ts'
@@ -17,9 +17,6 @@ const reasons = {
   'out-of-touch': 'it is out of touch with the other stores',
   'cut-off': 'it is cut off from the other members',
 }
-
-export const cutOffRemedy =
-  'Use another agent, or check the network. If the others are gone for good, run `hearsay forget NAME` for each (`hearsay doctor` names them).'
 
 type Reason = keyof typeof reasons
 
@@ -70,12 +67,8 @@ export class Completeness {
     for (;;) {
       const { reason } = this
       const waitedMs = performance.now() - since
-      const { lack, awaited, idleMs, isFull } = this.copy.copyAnswer()
-      // Under a steady stream of large writes, some peer is always ahead. We tolerate that if the
-      // store has room, has caught up with each peer once, and still receives those writes.
-      const isLag = !isFull && awaited.length === 0 && idleMs < waitedMs
-      if (reason !== undefined || lack !== 'behind' || isLag) return reason
-      if (waitedMs >= httpLimits.exportWaitMs || signal.aborted) return lack
+      if (reason !== undefined || !isBehind(this.copy.copyAnswer(), waitedMs)) return reason
+      if (waitedMs >= httpLimits.exportWaitMs || signal.aborted) return 'behind'
       await new Promise((resolve) => setTimeout(resolve, POLL_MS))
     }
   }
@@ -83,9 +76,8 @@ export class Completeness {
   explain(reason: Reason): { incomplete: string; remedy?: string } {
     const { damagedFolder, data, readiness } = this
     const incomplete = reasons[reason]
-    if (reason === 'cut-off') return { incomplete, remedy: cutOffRemedy }
-    if (reason === 'out-of-touch') {
-      return { incomplete, remedy: outOfTouchRemedy(readiness.contact.touch?.answer.missing ?? []) }
+    if (reason === 'cut-off' || reason === 'out-of-touch') {
+      return { incomplete, remedy: readiness.contact.remedy }
     }
     if (reason === 'interrupted') {
       return { incomplete, remedy: lostSourceRemedy(readiness.firstCopy.lostSources) }

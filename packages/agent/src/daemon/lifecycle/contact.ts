@@ -1,5 +1,5 @@
 import type { KeyValueStore } from '@hearsay/kv'
-import { copyOf, type Touch } from '@hearsay/kv/internal'
+import { copyOf, outOfTouchRemedy, type Touch } from '@hearsay/kv/internal'
 import type { Member, MemberlistEvent } from '@hearsay/memberlist'
 import { isVisitor } from 'hearsay/internal'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
@@ -46,6 +46,12 @@ export class Contact {
   /** Whether peers that do not answer still await gossip's verdict, or no `Touch` will judge them. */
   get awaitsVerdicts(): boolean {
     return this.touch === undefined || this.touch.answer.listed > 0
+  }
+
+  get remedy(): string {
+    const answer = this.touch?.answer
+    if (answer?.isInTouch === false) return outOfTouchRemedy(answer.missing)
+    return 'Use another agent, or check the network. If the others are gone for good, run `hearsay forget NAME` for each (`hearsay doctor` names them).'
   }
 
   private get listed(): number {

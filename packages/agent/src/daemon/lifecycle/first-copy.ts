@@ -39,7 +39,6 @@ export class FirstCopy implements Disposable {
   private readonly copy: StoreCopy
   private readonly joins: Joins
   private readonly waiting: (() => void)[] = []
-  private gone: readonly string[] = []
   private waitsUntil = Number.NEGATIVE_INFINITY
   private graceUntil = Number.NEGATIVE_INFINITY
   private searchMs = 0
@@ -141,7 +140,7 @@ export class FirstCopy implements Disposable {
       searchMs: this.searchMs,
       isJoining: isJoining && !isLate,
     })
-    const { lack, peers, lost, isFull, isSearching } = answer
+    const { lack, peers, newlyGone = [], isFull, isSearching } = answer
     const isAlone = peers.length === 0
     const isArriving = lack === 'copying' || (isAlone && isJoining) || this.expectsCallers
     // Requests stop waiting once the time is up, or if the store is full and so cannot catch up.
@@ -155,8 +154,6 @@ export class FirstCopy implements Disposable {
     const expectsPeers = isLate ? isJoining : isAlone
     this.isSettled = !this.isIncomplete && isCopied(answer) && !expectsPeers
     this.copy.setWaiting?.(!this.isSettled)
-    const gone = lost.filter((name) => !peers.includes(name))
-    for (const name of gone) if (!this.gone.includes(name)) this.onSourceLost?.(name)
-    this.gone = gone
+    for (const name of newlyGone) this.onSourceLost?.(name)
   }
 }

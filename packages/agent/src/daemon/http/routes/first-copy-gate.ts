@@ -3,7 +3,6 @@ import { presence } from '../../../contract/basic-schemas.ts'
 import { allowIncompleteHeader, incompleteHeader } from '../../../contract/incomplete-header.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
 import { translations } from '../../../contract/problem-codes.ts'
-import { cutOffRemedy } from '../../lifecycle/completeness.ts'
 import type { RequestKind } from '../../lifecycle/first-copy.ts'
 import type { Replied, Route } from '../routing/route.ts'
 import type { HttpExchange, RequestHead } from '../server/exchange.ts'
@@ -126,7 +125,7 @@ export function checkDecidable(agent: AgentServices, key: string): void {
   // Once gossip has its verdicts, the store decides by itself, and names the missing stores.
   if (reportsCutOff && contact.awaitsVerdicts) {
     const text = 'This member is cut off, so it cannot check the condition. Nothing was changed.'
-    const hint = cutOffRemedy
+    const hint = contact.remedy
     throw new HttpProblem('ERR_KV_INCOMPLETE', text, { hint, headers: { 'retry-after': '1' } })
   }
   if (firstCopy.isSettled) return
