@@ -14,8 +14,9 @@ export const calls = /* @__PURE__ */ new Calls((text, name) => new KvError(name 
   'KvStore.ready': { options: { is: 'object|undefined', fields: { searchMs: 'number', timeoutMs: 'number', signal: 'AbortSignal' } } },
   'KvStore.spread': { version: 'string' },
   'KvStore.stats': {},
+  'KvStore.update': { key: 'string', change: 'function', options: { is: 'object|undefined', fields: { ttlMs: 'number', expiresAt: 'number', timeoutMs: 'number', signal: 'AbortSignal', acks: 'number', trace: 'boolean' } } },
   'KvStore.watch': { options: { is: 'object|undefined', fields: { key: 'string', prefix: 'string', since: 'string', signal: 'AbortSignal' } } },
   'openGoExampleStore': { options: { is: 'object|undefined', fields: { storage: 'Storage.load', maxBytes: 'number' } } },
   'openNativeStore': { options: { is: 'object|undefined', fields: { storage: 'Storage.load', maxBytes: 'number', tombstoneLifeMs: 'number', maxSkewMs: 'number', answerMs: 'number', compareMs: 'number' } } },
   'openStorage': { directory: 'string' },
-}, ['KvStore.attach', 'KvStore.close', 'KvStore.delete', 'KvStore.forget', 'KvStore.put', 'KvStore.ready'])
+}, ['KvStore.attach', 'KvStore.close', 'KvStore.delete', 'KvStore.forget', 'KvStore.put', 'KvStore.ready', 'KvStore.update'])

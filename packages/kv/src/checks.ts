@@ -63,6 +63,22 @@ export function checkWriteOptions(options: WriteOptions) {
 }
 
 /**
+ * Refuses `{ ifVersion: entry?.version }` for a key that does not exist, because that write would
+ * have no condition. With `ifAbsent`, it has one.
+ * @throws KvError ERR_KV_OPTION
+ */
+export function checkVersionGiven(options: WriteOptions): WriteOptions {
+  if (!('ifVersion' in options) || typeof options.ifVersion === 'string') return options
+  if (options.ifVersion === undefined && options.ifAbsent === true) return options
+  throw new KvError(
+    'ERR_KV_OPTION',
+    `ifVersion is ${options.ifVersion}, so nothing was written. To change a key that may not exist, use store.update(key, change). ` +
+      'To create a key, give ifAbsent: true. To write without a condition, leave ifVersion out.',
+    { name: 'ifVersion' },
+  )
+}
+
+/**
  * Checks a write's `ifAbsent` or `ifVersion` against the key's current version.
  * @param version undefined if the key does not exist
  * @throws KvError ERR_KV_CONDITION

@@ -24,6 +24,8 @@ export type {
   RefusalReason,
   Spread,
   StoreLinks,
+  UpdateOptions,
+  UpdateResult,
   WatchOptions,
   WriteOptions,
   WriteResult,

@@ -32,7 +32,8 @@ export const kvLimits = {
   waitingBytes: 64 * MiB,
   /**
    * The maximum number of writes that are traced or are waiting for acknowledgements. Further such
-   * writes are refused. As many conditional writes may wait for the other members' answers.
+   * writes are refused. As many conditional writes may wait for the other members' answers, and as
+   * many updates for their turn.
    */
   askedWrites: 16_384,
   /**

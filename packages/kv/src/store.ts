@@ -47,6 +47,7 @@ export interface WriteOptions {
   readonly expiresAt?: number | undefined
   /**
    * Writes only if the key has this version (compare and set). The other members are asked first.
+   * `undefined` is refused unless `ifAbsent` is true, so use `update` for a key that may not exist.
    * Default: no condition.
    */
   readonly ifVersion?: string | undefined
@@ -88,6 +89,28 @@ export interface WriteResult {
    * condition, `acks` or `trace`.
    */
   readonly holders: readonly string[]
+}
+
+/** The options of `update`. */
+export interface UpdateOptions extends Pick<WriteOptions, 'acks' | 'trace' | 'signal'> {
+  /** A new time to live in milliseconds, counted from this write. Default: the expiry is kept. */
+  readonly ttlMs?: number | undefined
+  /**
+   * A new expiry time, in milliseconds since the epoch. Give this or `ttlMs`, not both. Default: the
+   * expiry is kept.
+   */
+  readonly expiresAt?: number | undefined
+  /**
+   * How long all attempts together may take, in milliseconds, at most 30,000. The write then waits
+   * for confirmations as long as a `put` with the same options would. Default: 10,000.
+   */
+  readonly timeoutMs?: number | undefined
+}
+
+/** The result of `update`. */
+export interface UpdateResult extends WriteResult {
+  /** The value that was written. */
+  readonly value: Buffer
 }
 
 /** The options of `list`. */
@@ -381,7 +404,7 @@ export interface StoreLinks {
 
 /**
  * The basic calls of a store. The stores that you open have the type `KvStore`, which adds
- * `ready`, `forget` and `close`. Implement this smaller type if you need a stand-in for tests.
+ * `update`, `ready`, `forget` and `close`. Implement this smaller type if you need a stand-in for tests.
  *
  * When its member leaves or the store is closed, a store first sends its writes to the other
  * members. If the writes do not arrive in time, it emits the warning `unsent`. A native store only
@@ -472,6 +495,34 @@ export interface KeyValueStore extends AsyncDisposable {
  */
 export interface KvStore extends KeyValueStore, AsyncDisposable {
   /**
+   * Changes a key without losing a concurrent write. It calls `change` with the key's entry, or with
+   * `undefined` if the key does not exist, and writes the returned value unless the key has changed
+   * or expired meanwhile. Otherwise it calls `change` again, until `timeoutMs` has passed. No other
+   * failure is retried, so a change is never applied twice. The key keeps its expiry, unless you
+   * give a new one.
+   *
+   * `change` may be async, and should have no side effects. It must return a string or a
+   * `Uint8Array`, so it cannot delete the key. If it throws, nothing is written, and the call rejects
+   * with that error. The entry that it saw may then have been out of date.
+   *
+   * A store runs the updates of one key in the order of their calls, but a later `put` or `delete`
+   * can overtake them. The Go example's store notices only the changes that have reached it.
+   * @example
+   * ```ts
+   * const { value } = await store.update('visits', (entry) => `${Number(entry?.value ?? 0) + 1}`)
+   * ```
+   * @throws KvError with the same codes as `put`, except `ERR_KV_CONDITION`, and with
+   * - `ERR_KV_TIMEOUT` if no attempt succeeds in time. Nothing is written
+   * - `ERR_KV_OPTION` if `change` returns anything else, such as `undefined`. Nothing is written
+   * - `ERR_KV_CLOSED` if the store is closed before the last attempt begins
+   */
+  update(
+    key: string,
+    change: (entry: Entry | undefined) => Uint8Array | string | PromiseLike<Uint8Array | string>,
+    options?: UpdateOptions,
+  ): Promise<UpdateResult>
+
+  /**
    * Waits until this member has the cluster's keys. Call it after `attach` and `join`, and before
    * you rely on a key being absent, as `ifAbsent` does.
    *
@@ -505,9 +556,12 @@ export interface KvStore extends KeyValueStore, AsyncDisposable {
   forget(name: string): Promise<ForgetResult>
 
   /**
-   * Closes the store, as `await using` does. It refuses further writes, waits up to 3 s until the
-   * other members have the earlier ones, closes the storage, and ends all watches. The memberlist
-   * keeps running. A second call waits for the first.
+   * Closes the store, as `await using` does. It refuses further writes, waits until the other
+   * members have all its keys, closes the storage, and ends all watches. It gives up on a member whose
+   * copy has stalled for 5 s. The Go example's store waits 3 s at most.
+   *
+   * The memberlist keeps running. Close it afterwards, because its timeout would cut a long copy
+   * short. A second call waits for the first.
    */
   close(): Promise<void>
 }

@@ -10,10 +10,11 @@ import { newCounters } from '../replica/core.ts'
 import { checkSettings, type KvSettings } from '../settings.ts'
 import { closingOnFailure } from '../storage/closing-on-failure.ts'
 import type { Storage } from '../storage/storage.ts'
-import type { Entry, KvStats, KvStore, StoreLinks, WriteOptions, WriteResult } from '../store.ts'
+import type { Entry, KvStats, KvStore, StoreLinks, WriteResult } from '../store.ts'
 import { BaseStore, type EntryPage } from '../stores/base-store.ts'
 import type { Sender } from '../stores/departure.ts'
 import type { StoreCopy } from '../stores/readiness.ts'
+import type { AttemptOptions } from '../stores/updates.ts'
 import { checkExampleKey, checkOptions, checkText } from './checks.ts'
 import {
   decodeState,
@@ -152,6 +153,7 @@ class GoExampleStore extends BaseStore implements KvStore {
     list.on('message', this.received)
     return Promise.resolve({
       isRelayed: false,
+      noticesStall: false,
       peers: () => spreader.others().map(({ name }) => name),
       handOver: async (member) => {
         await this.lastWrite
@@ -195,7 +197,7 @@ class GoExampleStore extends BaseStore implements KvStore {
   protected async write(
     key: string,
     given: Uint8Array | undefined,
-    options: WriteOptions,
+    options: AttemptOptions,
   ): Promise<WriteResult> {
     checkExampleKey(key)
     if (given !== undefined) checkText(given)
@@ -206,6 +208,7 @@ class GoExampleStore extends BaseStore implements KvStore {
     checkCondition(key, current?.version, options)
     const value = given && ownBuffer(given)
     if (value !== undefined && !this.replica.checkRoom(key, value)) throw this.replica.fullError()
+    options.onWrite?.()
     const version = this.replica.write(key, value, this.memberlist?.local.name ?? '')
     const sent = this.stored().then(() => {
       const text = value === undefined ? '' : Buffer.from(value).toString()

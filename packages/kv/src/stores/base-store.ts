@@ -1,6 +1,7 @@
 import type { Memberlist } from '@hearsay/memberlist'
 import { nextTurn, notAMember } from '@hearsay/memberlist/internal'
-import { checkPrefix, checkRange, valueBytes } from '../checks.ts'
+import { checkPrefix, checkRange, checkVersionGiven, valueBytes } from '../checks.ts'
+import { systemRuntime } from '../driver/runtime.ts'
 import type { Saver } from '../driver/saver.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
@@ -16,14 +17,17 @@ import type {
   ReadyOptions,
   ReadyResult,
   StoreLinks,
+  UpdateOptions,
+  UpdateResult,
   WatchOptions,
   WriteOptions,
   WriteResult,
 } from '../store.ts'
 import type { Listeners } from '../watching/listeners.ts'
 import { Watcher } from '../watching/watcher.ts'
-import { Departure, type Sender } from './departure.ts'
+import { Departure, type Handover, noHandover, type Sender } from './departure.ts'
 import { type StoreCopy, waitForCopy } from './readiness.ts'
+import { type AttemptOptions, type ChangeValue, Updates } from './updates.ts'
 
 export interface EntryPage {
   /** The values may be the store's own, so the application must get copies. */
@@ -84,14 +88,26 @@ export abstract class BaseStore implements AsyncDisposable {
   private readonly watchers = new Set<Watcher>()
   private readonly counts = { writes: 0, waitingWrites: 0, watcherResets: 0 }
   private readonly writesRefused: Record<string, number> = {}
+  private readonly updates: Updates
   private attaching: Promise<void> | undefined
   protected member: Memberlist | undefined
   private departure: Departure | undefined
   private closing: Promise<void> | undefined
 
-  constructor(listeners: Listeners, saver: Pick<Saver<never>, 'hasDisk' | 'refusal' | 'stored'>) {
+  constructor(
+    listeners: Listeners,
+    saver: Pick<Saver<never>, 'hasDisk' | 'refusal' | 'stored'>,
+    clock = systemRuntime.clock,
+  ) {
     this.listeners = listeners
     this.saver = saver
+    this.updates = new Updates(
+      {
+        get: (key) => this.get(key),
+        write: (key, value, options) => this.counted(() => this.write(key, value, options)),
+      },
+      clock,
+    )
     // Opening can cause warnings, so give the caller a turn in which to add a listener.
     nextTurn(() => listeners.printUndelivered())
   }
@@ -136,11 +152,15 @@ export abstract class BaseStore implements AsyncDisposable {
   abstract get(key: string): Entry | undefined
 
   put(key: string, value: Uint8Array | string, options: WriteOptions = {}): Promise<WriteResult> {
-    return this.counted(() => this.write(key, valueBytes(value), options))
+    return this.counted(() => this.write(key, valueBytes(value), checkVersionGiven(options)))
   }
 
   delete(key: string, options: WriteOptions = {}): Promise<WriteResult> {
-    return this.counted(() => this.write(key, undefined, options))
+    return this.counted(() => this.write(key, undefined, checkVersionGiven(options)))
+  }
+
+  update(key: string, change: ChangeValue, options: UpdateOptions = {}): Promise<UpdateResult> {
+    return this.updates.run(key, change, options)
   }
 
   abstract deleteAbsent(key: string, options: WriteOptions): Promise<boolean>
@@ -199,11 +219,9 @@ export abstract class BaseStore implements AsyncDisposable {
     return this.off(name, listener)
   }
 
-  /**
-   * Sends this store's writes to the other members now, as leaving would, but with its own timeout.
-   */
-  async handOver(timeoutMs: number): Promise<void> {
-    await this.departure?.send(timeoutMs)
+  /** Sends this store's writes to the other members now, as leaving would, but with no time limit. */
+  async handOver(): Promise<Handover> {
+    return (await this.departure?.send()) ?? noHandover
   }
 
   close(): Promise<void> {
@@ -256,7 +274,7 @@ export abstract class BaseStore implements AsyncDisposable {
   protected abstract write(
     key: string,
     value: Uint8Array | undefined,
-    options: WriteOptions,
+    options: AttemptOptions,
   ): Promise<WriteResult>
 
   protected checkWritable(): void {

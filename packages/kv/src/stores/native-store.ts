@@ -37,10 +37,11 @@ import type {
 import { Listeners } from '../watching/listeners.ts'
 import { type Attachment, attach, replaceStore } from './attachment.ts'
 import { BaseStore, type BatchEntry, type BatchResult, type EntryPage } from './base-store.ts'
-import type { Sender } from './departure.ts'
+import { type Handover, noHandover, type Sender } from './departure.ts'
 import { entryOf, type PackedEntry, packedEntryOf, sharedEntryOf, WrittenPut } from './entries.ts'
 import { outOfTouchRemedy } from './operator-protocol.ts'
 import type { StoreCopy } from './readiness.ts'
+import type { AttemptOptions } from './updates.ts'
 
 /** The options of `openNativeStore`. */
 export interface NativeStoreOptions extends Optional<KvSettings> {
@@ -149,17 +150,18 @@ export async function writeIf(
   if (store instanceof NativeStore) return await store.writeIf(key, value, options, check)
   const ifVersion = store.get(key)?.version
   check(ifVersion)
-  const exact = options.ifAbsent === true ? options : { ifVersion, ...options }
+  const exact =
+    options.ifAbsent === true || ifVersion === undefined ? options : { ifVersion, ...options }
   return await (value === undefined ? store.delete(key, exact) : store.put(key, value, exact))
 }
 
 /**
- * Sends the keys to the other members, until the transfers finish, stall or time out. It does
+ * Sends the keys to the other members, until the transfers finish or stall. It does
  * nothing for the Go example's store, whose protocol cannot report progress. That store sends its
  * writes when its member leaves.
  */
-export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Promise<void> {
-  if (store instanceof NativeStore) await store.handOver(timeoutMs)
+export async function handOverKeys(store: KeyValueStore): Promise<Handover> {
+  return store instanceof NativeStore ? await store.handOver() : noHandover
 }
 
 type CheckedWrite = ReturnType<typeof checkWriteOptions> & {
@@ -188,7 +190,7 @@ export class NativeStore extends BaseStore implements KvStore {
 
   /** @param instanceId a random id of this store, which is part of every watcher's cursor */
   constructor(driver: ReplicaDriver, instanceId: string) {
-    super(new Listeners(instanceId), driver.saver)
+    super(new Listeners(instanceId), driver.saver, driver.runtime.clock)
     this.driver = driver
     this.replica = driver.replica
     this.ackWaiters = new AckWaiters(driver.runtime.clock)
@@ -291,6 +293,7 @@ export class NativeStore extends BaseStore implements KvStore {
     this.attachment = await attach(this.driver, list, links, this.listeners)
     return {
       isRelayed: true,
+      noticesStall: true,
       peers: () => this.replica.peers.all.map(({ name }) => name),
       handOver: (member) => this.driver.handOver(member),
       idle: () => this.conditionWaiters.idle().then(() => this.ackWaiters.idle()),
@@ -333,7 +336,7 @@ export class NativeStore extends BaseStore implements KvStore {
   protected write(
     key: string,
     value: Uint8Array | undefined,
-    options: WriteOptions,
+    options: AttemptOptions,
     checkVersion?: VersionCheck,
   ): Promise<WriteResult> {
     const checked = this.checkWrite(key, options)
@@ -345,7 +348,7 @@ export class NativeStore extends BaseStore implements KvStore {
     if (this.conditionWaiters.isFull) throw this.overload(this.conditionWaiters.size)
     // The caller may reuse its buffer while the write waits.
     const copy = value && Buffer.from(value)
-    const { timeoutMs } = checked
+    const timeoutMs = options.checkMs ?? checked.timeoutMs
     const hasAcks = options.acks !== undefined
     const [isOrdered, bytes] = [checkVersion === undefined, copy?.length ?? 0]
     const check = (): void => {
@@ -362,6 +365,7 @@ export class NativeStore extends BaseStore implements KvStore {
       const byDefault = witnesses.length > 0 && { acks: 1, witnesses }
       const settled = { ...checked, isConditional: !isPlain, ...byDefault }
       this.checkLoad(settled.acks > 0 || settled.isTraced)
+      options.onWrite?.()
       return this.writeNow(key, copy, settled, signal)
     })
   }

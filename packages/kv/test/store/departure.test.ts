@@ -1,5 +1,5 @@
 // @module-tag slow
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
 import { openGoExampleStore, openNativeStore } from '../../src/index.ts'
 import { copyOf, handOverKeys } from '../../src/internal.ts'
@@ -7,6 +7,7 @@ import { MemoryStorage } from '../storage/memory-storage.ts'
 
 const members = new Map()
 const cut = new Set()
+let bytesPerMs = Number.POSITIVE_INFINITY
 let cluster: VirtualCluster
 
 beforeEach(() => {
@@ -17,6 +18,7 @@ afterEach(async () => {
   await cluster.finish(Promise.all(closing))
   members.clear()
   cut.clear()
+  bytesPerMs = Number.POSITIVE_INFINITY
   await cluster[Symbol.asyncDispose]()
 })
 
@@ -25,7 +27,7 @@ function linksOf(name, answers) {
   return {
     answer: (question, answer) => answers.set(question, answer),
     ask: async (to, question, content) => {
-      await new Promise((resolve) => setTimeout(resolve, 100))
+      await new Promise((resolve) => setTimeout(resolve, 100 + content.data.length / bytesPerMs))
       return cut.has(to) ? undefined : members.get(to)?.answers.get(question)?.(content, name)
     },
   }
@@ -71,9 +73,34 @@ describe('When a store leaves while its only peer is still copying its keys,', (
 
   test('the handover can take longer than the timeout of leave()', async () => {
     const { goes, stays, lost, leave } = await copying()
-    await cluster.finish(handOverKeys(goes.store, 24_000))
+    await cluster.finish(handOverKeys(goes.store))
     await leave()
     expect([stays.store.stats().keys, lost(), goes.warnings]).toEqual([150, [], []])
+  })
+
+  test.each([
+    ['the handover of an agent', handOverKeys],
+    ['close()', (store) => store.close()],
+  ])('%s lasts for as long as a slow copy advances', async (_, stop) => {
+    const { goes, stays } = await copying()
+    bytesPerMs = 400
+    // A real link reports that a large message is still moving.
+    for (const { list } of [goes, stays])
+      vi.spyOn(list.internal.messages, 'stalledMs').mockReturnValue(0)
+    const startedAt = performance.now()
+    await cluster.finish(stop(goes.store))
+    expect([stays.store.stats().keys, goes.warnings]).toEqual([150, []])
+    expect(performance.now() - startedAt).toBeGreaterThan(30_000)
+  })
+
+  test('the handover goes on with a member that has joined meanwhile, if the first peer leaves', async () => {
+    const { goes, stays } = await copying()
+    bytesPerMs = 1_000
+    const handover = handOverKeys(goes.store)
+    const [, , late] = await start(openNativeStore, 'late')
+    await cluster.finish(stays.list.leave({ timeoutMs: 600 }))
+    expect(await cluster.finish(handover)).toEqual({ holders: ['late'], unfinished: [] })
+    expect(late.store.stats().keys).toBe(150)
   })
 
   test('the peer reports the loss of the member that it was copying from, if the store leaves before the copy is complete', async () => {
@@ -83,10 +110,11 @@ describe('When a store leaves while its only peer is still copying its keys,', (
     expect(lost()).toEqual(['goes'])
   })
 
-  test('the store gives up the handover long before the timeout if the copy stalls', async () => {
+  test('the store gives up the handover if the copy stalls', async () => {
     const { goes } = await copying()
     cut.add('stays').add('goes')
-    await cluster.finish(handOverKeys(goes.store, 3_600_000))
+    const handover = await cluster.finish(handOverKeys(goes.store))
+    expect(handover).toEqual({ holders: [], unfinished: ['stays'] })
     expect(goes.warnings).toEqual([expect.stringMatching(/not have reached stays within \d{4} ms/)])
   })
 })
