@@ -21,7 +21,7 @@ x-agent: &agent
     gossip:
       aliases: [agents]
   restart: unless-stopped
-  # Leaving takes up to five seconds, or 30 if a successor has to copy all keys first.
+  # An agent stays while a successor copies its keys. For a large store, add the time of that copy.
   stop_grace_period: 30s
   read_only: true
   cap_drop: [ALL]

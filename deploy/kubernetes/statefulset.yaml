@@ -22,7 +22,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # More than HEARSAY_SHUTDOWN_DELAY plus the 30 s that handing the keys over can take.
+      # More than HEARSAY_SHUTDOWN_DELAY plus 30 s. An agent stays while a successor copies its keys,
+      # so for a large store, add the time of that copy.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true

@@ -21,6 +21,10 @@ const ownProblems = {
     403,
     'Use the API from a program or from the pages that the agent serves, or start it with --cors-origin.',
   ],
+  ERR_HANDOVER: [
+    502,
+    'Start the agent again with its --data-dir, so that the copy can finish. If it had none, check the keys, and import a backup.',
+  ],
   ERR_HEADER: [
     400,
     'Give If-Match with the version that the key should have, or If-None-Match: *.',

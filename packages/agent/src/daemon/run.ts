@@ -26,6 +26,9 @@ const leaveTimeoutMs = 5_000
 const readOnlyNotice =
   'This agent refuses writes to the key/value store. Give --data-dir to keep keys on disk, or --in-memory if they may be lost. Watching a cluster needs neither.'
 
+const hangUpNotice =
+  'SIGHUP stops the agent, even under nohup. To keep an agent running after its terminal closes, start it with setsid or as a service.'
+
 export async function runAgent(options: RunOptions): Promise<undefined> {
   const { configuration, notes, output, report, io } = options
   const { interrupted, stderr, stdout } = io
@@ -53,23 +56,26 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
     if (configuration.requireJoin) await Promise.race([joining, aborted(ended)])
     joining.catch((error: unknown) => log.error({ error: String(error) }, 'Joining failed.'))
     await aborted(ended)
-    if (asked.signal.aborted) return
-    const received = (interrupted.reason as Error | undefined)?.message
-    if (received === 'SIGHUP') {
-      log.warn(
-        'SIGHUP stops the agent, even under nohup. To keep an agent running after its terminal closes, start it with setsid or as a service.',
-      )
+    if (!asked.signal.aborted) {
+      const received = (interrupted.reason as Error | undefined)?.message
+      if (received === 'SIGHUP') log.warn(hangUpNotice)
+      log.info('Leaving. Send a second signal to exit immediately.')
+      const signal = received === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
+      const sender = senderOf(signal)
+      if (
+        !isHurried(signal, sender) &&
+        allowedDelay(configuration.shutdownDelay, sender, log) > 0
+      ) {
+        agent.readiness.isAboutToLeave = true
+        await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
+      }
     }
-    log.info('Leaving. Send a second signal to exit immediately.')
-    const signal = received === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
-    const sender = senderOf(signal)
-    if (!isHurried(signal, sender) && allowedDelay(configuration.shutdownDelay, sender, log) > 0) {
-      agent.readiness.isAboutToLeave = true
-      await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
-    }
-    // A client may have called `POST /v1/leave` during the shutdown delay. In that case, wait for
-    // its leave to finish instead of starting another.
-    await (agent.isLeaving ? aborted(asked.signal) : agent.leave(leaveTimeoutMs, false))
+    // If a client has called `POST /v1/leave`, its route must answer before the server closes. The
+    // call of `leave` then only returns the outcome.
+    if (agent.isLeaving) await aborted(asked.signal)
+    const problem = await agent.leave(leaveTimeoutMs, false)
+    if (problem === undefined) return
+    throw new CommandFailure(exitCodes.failed, problem.code, problem.message, problem.hint)
   }).finally(stopWriting)
 }
 

@@ -23,3 +23,23 @@ test.each([
     if (!isLast) expect(ask).toHaveBeenCalledTimes(names.length)
   },
 )
+
+test.each([
+  ['it stays', { copying: true }, [], 1, ['copying']],
+  ['it does not answer', {}, [], 1, ['copying']],
+  ['it leaves too', { copying: false }, [], 1, []],
+  ['a member with all keys stays', { copying: true, holder: true }, ['holder'], 1, []],
+  ['the member with all keys leaves', { copying: true, holder: false }, ['holder'], 1, ['copying']],
+  ['the agent has no keys', { copying: true }, [], 0, []],
+])(
+  'A leaving agent decides whether a member with an unfinished copy is stranded when %s',
+  async (_, stays, holders, bytes, stranded) => {
+    const search = new SuccessorSearch({
+      list: new FakeMemberlist(),
+      store: { wire: 'native', stats: () => ({ bytes }) },
+      peers: { ask: async (name) => stays[name], answer: () => {} },
+      isLeaving: () => true,
+    })
+    expect(await search.stranded({ holders, unfinished: ['copying'] })).toEqual(stranded)
+  },
+)

@@ -1,4 +1,4 @@
-import { createServer, type RequestListener } from 'node:http'
+import { createServer, type RequestListener, type ServerResponse } from 'node:http'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
@@ -171,6 +171,26 @@ describe('hearsay leave', () => {
     const { ask, state } = await listening()
     expect(JSON.parse((await ask(['leave'])).stdout)).toEqual({ name: 'self', left: true })
     expect(state.leaves).toBe(1)
+  })
+
+  test('waits beyond --timeout while the agent answers health checks', {
+    tags: 'slow',
+  }, async () => {
+    let leaving: ServerResponse
+    let checks = 0
+    const { at } = await strangerAt(({ url }, response) => {
+      if (url === '/v1/leave') leaving = response
+      else if (++checks === 2) leaving.end('{"name":"slow","left":true}')
+      else response.end('{}')
+    })
+    const { stdout } = await run(['leave', '--http', at, '--timeout', '1s'])
+    expect(JSON.parse(stdout)).toEqual({ name: 'slow', left: true })
+  })
+
+  test('gives up on an agent that answers nothing', async () => {
+    const { at } = await strangerAt()
+    const { failure } = await run(['leave', '--http', at, '--timeout', '20ms'])
+    expect(failure).toMatchObject({ exitCode: 3, code: 'ERR_UNREACHABLE' })
   })
 })
 

@@ -55,6 +55,9 @@ const silentPeer = ({ store: { driver } }) => {
   const { now, wallMs } = driver.instant()
   driver.instant = () => ({ now: now + 60_000, wallMs })
 }
+const stranding = ({ agent }) => {
+  agent.successors.stranded = async () => ['bob']
+}
 const timingOut = ({ list }: Api) => {
   list.failure = new MemberlistError('ERR_TIMEOUT', 'One clear sentence.')
 }
@@ -99,7 +102,10 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
     { path: '/v1/join', body: '{"addresses":["a"]}', status: 502, before: unreachable },
     { path: '/v1/join', body: '{', status: 400 },
   ],
-  'post /v1/leave': [{ path: '/v1/leave', status: 200 }],
+  'post /v1/leave': [
+    { path: '/v1/leave', status: 200 },
+    { path: '/v1/leave', status: 502, before: stranding },
+  ],
   'post /v1/broadcast': [{ path: '/v1/broadcast?wait', body: 'x', status: 202 }],
   'get /v1/topics': [{ path: '/v1/topics', status: 200 }],
   'post /v1/topics/{name}': [

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, expect, test, vi } from 'vitest'
-import { agent } from './hearsay.ts'
+import { agent, hearsay } from './hearsay.ts'
 
 /** One agent stands still while the other takes 50 large writes. */
 async function writtenAlone() {
@@ -81,12 +81,21 @@ describe('An agent that is stopped right after its writes', () => {
     expect(kv.keys).toBe(51)
   })
 
-  test('warns and exits if its peer does not accept those writes', async () => {
+  test('warns and exits with 1 if its peer does not accept those writes', async () => {
     const { goes } = await writtenAlone()
     goes.signal('SIGTERM')
-    expect(await goes.ended).toBe(0)
+    expect(await goes.ended).toBe(1)
+    expect(goes.stderr).toContain('could not hand all its keys over to stays. (ERR_HANDOVER)')
     const { text } = await goes.event('warning', ({ code }) => code === 'kv-unsent')
     // The 3 s of an ordinary leave are not its limit.
     expect(Number(/reached stays within (\d+) ms/.exec(text)[1])).toBeGreaterThan(3_000)
+  })
+
+  test('fails `hearsay leave`, and exits with 1, if its peer does not accept those writes', async () => {
+    const { goes } = await writtenAlone()
+    const { http } = await goes.event('ready')
+    const { exitCode, stderr } = await hearsay('leave', '--http', http)
+    expect([exitCode, await goes.ended]).toEqual([1, 1])
+    expect(stderr).toContain('ERR_HANDOVER')
   })
 })

@@ -17,7 +17,7 @@ const flags = {
 
 export const agent = command({
   description:
-    'Events go to stdout, one JSON object per line (readable lines on a terminal), the log to stderr. On SIGINT, SIGTERM or SIGHUP, the agent leaves the cluster and exits with 0. A further SIGINT or SIGTERM stops it immediately.',
+    'Events go to stdout, one JSON object per line (readable lines on a terminal), the log to stderr. On SIGINT, SIGTERM or SIGHUP, the agent leaves the cluster and exits with 0, or with 1 if a member that stays has not received all its keys. A further SIGINT or SIGTERM stops it immediately.',
   flags,
   examples: [
     [

@@ -1,4 +1,5 @@
 import type { KeyValueStore } from '@hearsay/kv'
+import type { Handover } from '@hearsay/kv/internal'
 import type { Member } from '@hearsay/memberlist'
 import { anything } from 'hearsay/internal'
 import type { Peers } from '../network/links.ts'
@@ -45,18 +46,26 @@ export class SuccessorSearch {
 
   /**
    * Searches for a member to take over the keys, unless a known member with a replica will keep
-   * running. Resolves with whether a new member with a replica has joined, and never rejects.
+   * running. It never rejects.
    */
-  async run(): Promise<boolean> {
+  async run(): Promise<void> {
     const { list, store } = this.parts
     const { bytes, peers } = store.stats()
     // Skip the search if there are no keys, or if we have peers that use the Go example's protocol.
     // Those peers cannot be asked whether they will keep running.
-    if (bytes === 0 || (store.wire === 'go-example' && peers > 0)) return false
+    if (bytes === 0 || (store.wire === 'go-example' && peers > 0)) return
     const holders = this.holders().slice(0, MAX_MEMBERS)
-    if (await this.staysAny(holders)) return false
-    await list.internal.search(holders)
-    return store.stats().peers > peers
+    if (!(await this.staysAny(holders))) await list.internal.search(holders)
+  }
+
+  /**
+   * Returns the members that keep running with an unfinished copy, unless another member that keeps
+   * running can give them the rest. As in `isLast`, a member that does not reply counts as staying.
+   */
+  async stranded({ holders, unfinished }: Handover): Promise<readonly string[]> {
+    if (unfinished.length === 0 || this.parts.store.stats().bytes === 0) return []
+    const [sources, stranded] = await Promise.all([holders, unfinished].map(this.staying))
+    return sources.length > 0 ? [] : stranded
   }
 
   /**
@@ -79,6 +88,12 @@ export class SuccessorSearch {
       )
     const stays = new Map(await Promise.all(answers))
     return this.holders().every(({ name }) => stays.get(name) === false)
+  }
+
+  private readonly staying = async (names: readonly string[]): Promise<string[]> => {
+    const ask = (name: string) => this.parts.peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)
+    const answers = await Promise.all(names.slice(0, MAX_MEMBERS).map(ask))
+    return names.filter((_, index) => answers[index] !== false)
   }
 
   private holders(): Member[] {

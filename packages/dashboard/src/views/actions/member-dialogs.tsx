@@ -15,9 +15,8 @@ import { client } from '../../state/session.ts'
 import { Value } from '../keys/value.tsx'
 
 /**
- * The HTTP timeout for joining, leaving and setting the metadata. It is longer than the agent's own
- * timeout for joining and for setting the metadata. A request to leave can time out while the agent
- * is still handing over its keys.
+ * The HTTP timeout for joining and for setting the metadata. It is longer than the agent's own
+ * timeouts for these calls.
  */
 const timeoutMs = 15_000
 
@@ -62,7 +61,8 @@ export function JoinDialog() {
 export function LeaveDialog() {
   const name = localMember.value?.name ?? '?'
   const leave = async (): Promise<string> => {
-    await client.json('v1/leave', { method: 'POST', timeoutMs })
+    // The agent hands its keys over before it answers, which has no time limit.
+    await client.json('v1/leave', { method: 'POST', timeoutMs: 0 })
     return t('leaveDone', { name })
   }
   const others = allMembers.value.filter(({ state, local }) => state === 'alive' && !local).length

@@ -44,10 +44,12 @@ export function clusterRoutes(agent: AgentServices): Route[] {
       call: 'POST /v1/leave',
       summary: 'Leave the cluster; the agent ends afterwards',
       answer: { description: 'The agent has announced that it leaves', json: leftSchema },
+      problems: { 502: 'The agent has left, but a member that stays may lack some of its keys' },
       handle: async () => {
         const { name } = agent.list.local
-        await agent.leave(defaultTimeoutMs, true)
+        const problem = await agent.leave(defaultTimeoutMs, true)
         agent.leaveAsked()
+        if (problem !== undefined) throw problem
         return { name, left: true }
       },
     }),
