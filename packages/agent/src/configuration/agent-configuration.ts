@@ -7,6 +7,7 @@ import type { agentFlags } from './agent-flags.ts'
 import type { Values } from './flag.ts'
 import { type GossipConfiguration, gossipConfiguration } from './gossip.ts'
 import type { Resolved } from './resolve.ts'
+import { checkTokens, hasAnyToken } from './tokens.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
@@ -33,8 +34,6 @@ export interface AgentConfiguration extends Values<typeof agentFlags>, GossipCon
 export type StoreMode = 'disk' | 'memory' | 'read-only' | 'none'
 
 const loopback: GivenAddress = { host: '127.0.0.1' }
-/** The token in `deploy/kubernetes/secret.yaml.example`. */
-const EXAMPLE_TOKEN = 'replace-with-a-secret-text'
 
 /**
  * Checks flags that depend on each other, and resolves host names.
@@ -58,6 +57,7 @@ export async function agentConfiguration(resolved: ResolvedFlags): Promise<Agent
     isWidened && address.host === '0.0.0.0' ? { ...address, host: '::' } : address,
   )
   checkAdvertise(advertise, bind, origins.advertise.label)
+  checkTokens(resolved)
   checkExposure(resolved, bind, http)
   const gossip = gossipConfiguration(resolved)
   const storeMode = gossip.kv === 'none' ? 'none' : storeModeOf(resolved, gossip.kv)
@@ -121,13 +121,8 @@ function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress,
  * key, and the HTTP API needs a token. TLS protects gossip, but not the links (TCP connections for
  * topics, requests and the store). So TLS can replace the key only with `--no-links`.
  */
-function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
-  if (values.token === EXAMPLE_TOKEN) {
-    throw usageFailure(
-      `${origins.token.label} is the placeholder of the example secret, which anybody can look up.`,
-      'Set it to the output of `hearsay keygen`.',
-    )
-  }
+function checkExposure(resolved: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
+  const { values, origins } = resolved
   if (values.insecure) return
   const hasKey = values.key.length > 0 || values.keyringFile !== undefined
   const needsKey = !isLoopback(bind.host) && !hasKey
@@ -144,7 +139,7 @@ function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, h
       'Set HEARSAY_KEY (`hearsay keygen` makes one) or give --keyring-file, or allow it with --insecure.',
     )
   }
-  if (!isLoopback(http.host) && values.token === undefined) {
+  if (!isLoopback(http.host) && !hasAnyToken(resolved)) {
     throw usageFailure(
       `${origins.http.label} got ${http.host}, which others can reach, and there is no token: anybody there could control this member.`,
       'Set HEARSAY_TOKEN, or allow it with --insecure.',

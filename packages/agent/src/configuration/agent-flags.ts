@@ -119,9 +119,26 @@ export const agentFlags = {
     defaultText: '127.0.0.1:4001, or the next free port if that is taken',
   }),
   port: single('N', 'port for the HTTP API', readPort),
-  token: single('T', 'bearer token that HTTP clients must send; prefer HEARSAY_TOKEN', readToken, {
-    secret: true,
-  }),
+  token: single(
+    'T',
+    'bearer token that opens the whole HTTP API; prefer HEARSAY_TOKEN',
+    readToken,
+    {
+      secret: true,
+    },
+  ),
+  readToken: single(
+    'T',
+    'bearer token that changes nothing and sees no gossip key; prefer HEARSAY_READ_TOKEN',
+    readToken,
+    { secret: true },
+  ),
+  metricsToken: single(
+    'T',
+    'bearer token that opens only /metrics; prefer HEARSAY_METRICS_TOKEN',
+    readToken,
+    { secret: true },
+  ),
   corsOrigin: repeated(
     'ORIGIN',
     'let web pages of this origin, such as https://ops.example.net, use the HTTP API',

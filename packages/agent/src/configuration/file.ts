@@ -57,7 +57,8 @@ export function readSettingsFile(path: string, maxBytes?: number): unknown {
   return asUsage(() => readJsonFile(path, maxBytes))
 }
 
-const textSettings = new Set(['name', 'label', 'meta', 'key', 'token', 'prefix'])
+const tokenSettings = ['token', 'readToken', 'read-token', 'metricsToken', 'metrics-token']
+const textSettings = new Set(['name', 'label', 'meta', 'key', 'prefix', ...tokenSettings])
 
 function parse(path: string): object {
   const json = asUsage(() => decodeText(readInputFile(path), path))

@@ -37,6 +37,7 @@ export interface Layers {
  */
 const protections = new Set([
   ...['key', 'keyringFile', 'token', 'label', 'requireJoin', 'dataDir'],
+  ...['readToken', 'metricsToken', 'httpTlsCert', 'httpTlsKey', 'caFile'],
   ...['transport', 'tlsCert', 'tlsKey', 'tlsCa', 'tlsServerName'],
   ...['acks', 'ifAbsent', 'ifVersion', 'prefix', 'file'],
 ])

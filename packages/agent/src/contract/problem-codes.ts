@@ -42,6 +42,7 @@ const ownProblems = {
   ERR_NOT_FOUND: [404, 'GET /openapi.json lists all calls.'],
   ERR_NO_STORE: [501, 'Ask another agent, or start this one with --kv native.'],
   ERR_QUERY: [400, seeApi],
+  ERR_READ_ONLY_TOKEN: [403, "Use the agent's full token, which it was given as HEARSAY_TOKEN."],
   ERR_REQUEST: [400, 'Use HTTP/1.1 without TLS on this port.'],
   ERR_UNAUTHORIZED: [
     401,

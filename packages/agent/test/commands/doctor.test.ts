@@ -44,7 +44,7 @@ describe('hearsay doctor', () => {
   test('reports that an agent is still loading its keys, instead of calling it unresponsive', {
     tags: 'slow',
   }, async () => {
-    const { answer } = new StartingApp(undefined, [])
+    const { answer } = new StartingApp({}, [])
     await using server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answer)
     const words = ['doctor', '--timeout', '500ms', '--http', `127.0.0.1:${server.bound.port}`]
     const { failure } = await run(words, fakeProcessIo())

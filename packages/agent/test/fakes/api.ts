@@ -23,6 +23,8 @@ export interface ApiOptions {
   readonly data?: DataDirectory
   readonly storeMode?: 'disk' | 'memory' | 'read-only' | 'none'
   readonly token?: string
+  readonly readToken?: string
+  readonly metricsToken?: string
   readonly corsOrigins?: readonly string[]
   /** Folder of the built dashboard. */
   readonly page?: string
@@ -51,7 +53,7 @@ function openApi(options: ApiOptions = {}) {
   const { list = new FakeMemberlist(), store = new FakeStore() } = options
   const cluster = new FakeCluster()
   const inspector = new FakeInspector()
-  const { token } = options
+  const { token, readToken, metricsToken } = options
   const stderr = new FakeSink()
   const log = createLog(stderr, { logLevel: 'info', logFormat: 'text' }, plain)
   const events = new EventLog()
@@ -81,6 +83,8 @@ function openApi(options: ApiOptions = {}) {
   const { answer } = new App({
     agent,
     token,
+    readToken,
+    metricsToken,
     corsOrigins: options.corsOrigins ?? [],
     page: new PageFiles(options.page),
     report: {

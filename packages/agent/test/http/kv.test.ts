@@ -174,6 +174,11 @@ describe('A conditional request', () => {
   test.each([
     { 'if-match': '"v1"' },
     { 'if-match': 'v1' },
+    // nginx 1.22 and HAProxy 2.6 give a compressed response the first tag, and Apache 2.4 the others.
+    { 'if-match': 'W/"v1"' },
+    { 'if-match': '"v1-gzip"' },
+    { 'if-match': '"v1-br"' },
+    { 'if-match': 'W/"v0", W/"v1-gzip"' },
     { 'if-match': '"v0", "v1"' },
     { 'if-match': '*' },
   ])(
@@ -188,7 +193,9 @@ describe('A conditional request', () => {
 
   test.each([
     { 'if-match': '"v0"' },
-    { 'if-match': 'W/"v1"' },
+    { 'if-match': 'W/"v0"' },
+    { 'if-match': '"v0-gzip"' },
+    { 'if-match': '"v1-other"' },
     { 'if-match': 'v' },
     { 'if-none-match': '*' },
   ])('gets 412 and changes nothing if its condition %j fails', async (headers) => {
@@ -229,6 +236,7 @@ describe('A conditional request', () => {
   test.each<[Record<string, string>, number]>([
     [{ 'if-none-match': '"v1"' }, 304],
     [{ 'if-none-match': 'W/"v1"' }, 304],
+    [{ 'if-none-match': '"v1-gzip"' }, 304],
     [{ 'if-none-match': '"x", "v1"' }, 304],
     [{ 'if-none-match': '*' }, 304],
     [{ 'if-none-match': '"v0"' }, 200],

@@ -8,7 +8,7 @@ import { apiOf } from '../fakes/api.ts'
 import { ask } from '../fakes/ask.ts'
 
 async function loading() {
-  const starting = new StartingApp(undefined, [])
+  const starting = new StartingApp({}, [])
   const arrived = []
   let onArrival = () => {}
   const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, (incoming, outgoing) => {

@@ -2,6 +2,7 @@ import { agentConfiguration } from '../../configuration/agent-configuration.ts'
 import { agentFlags } from '../../configuration/agent-flags.ts'
 import { toggle } from '../../configuration/flag.ts'
 import { overridesOf } from '../../configuration/gossip.ts'
+import { tokenWarnings } from '../../configuration/tokens.ts'
 import {
   type ReportedValue,
   reportSettings,
@@ -36,7 +37,7 @@ export const agent = command({
   streams: ({ check }) => !check,
   run: async ({ output, resolved, io, values }) => {
     const configuration = await agentConfiguration(resolved)
-    const { notes } = resolved
+    const notes = [...resolved.notes, ...tokenWarnings(resolved)]
     const report = {
       values: reportValues(flags, resolved),
       settings: reportSettings(values.profile, configuration.settings, overridesOf(resolved)),

@@ -1,12 +1,13 @@
-import { hash, timingSafeEqual } from 'node:crypto'
 import { isIP } from 'node:net'
 import { HttpProblem } from '../../contract/problem.ts'
-import type { RequestHead } from './server/exchange.ts'
+import type { Access } from './routing/route.ts'
+import type { HttpExchange, RequestHead } from './server/exchange.ts'
 import { Reply } from './server/reply.ts'
+import type { Tokens } from './tokens.ts'
 
 /** The access rules of the requested route. */
 interface RouteAccess {
-  readonly open: boolean
+  readonly access: Access
   /**
    * Whether a GET of this route changes data. That needs extra checks, because browsers send a GET
    * for any link or image.
@@ -14,7 +15,7 @@ interface RouteAccess {
   readonly writes: boolean
 }
 
-export type Guard = (head: RequestHead, access: RouteAccess) => void
+export type Guard = (exchange: HttpExchange, route: RouteAccess) => void
 
 /**
  * Returns the function that decides whether a request may use the API. Any web page in a nearby
@@ -26,26 +27,32 @@ export type Guard = (head: RequestHead, access: RouteAccess) => void
  *   link to a route that only reads still works.
  * - A GET that writes is refused if it comes from a link, image, form or prefetch of another page,
  *   or if the browser does not say where it comes from. It works from the address bar.
- * - If the agent has a token, every route that is not `open` requires it. The comparison takes
- *   constant time.
+ * - If the agent has any token, a request needs one that gives the route's `access`.
  */
-export function createGuard(token: string | undefined, crossOrigin: CrossOrigin): Guard {
-  const expected = token === undefined ? undefined : digest(`Bearer ${token}`)
+export function createGuard(tokens: Tokens, crossOrigin: CrossOrigin): Guard {
   /** The last accepted Host header. Nearly all requests repeat it, and skip the check. */
   let goodHost: string | undefined
-  return (head, { open, writes }) => {
+  return (head, { access, writes }) => {
+    head.token = tokens.identify(head)
     const given = head.header('host') ?? ''
-    if (expected === undefined && given !== goodHost && !isHostlessHealthCheck(head)) {
+    if (!tokens.areRequired && given !== goodHost && !isHostlessHealthCheck(head)) {
       checkHost(given)
       goodHost = given
     }
     const isWrite = writes || (head.method !== 'GET' && head.method !== 'HEAD')
     if (!crossOrigin.allows(head.header('origin'))) refuseForeignPages(head, given, isWrite)
     if (writes) refuseAutomaticWrite(head)
-    if (open || expected === undefined) return
-    const authorization = (head.header('authorization') ?? '').replace(/^bearer +/i, 'Bearer ')
-    if (!timingSafeEqual(digest(authorization), expected)) throw unauthorized(authorization)
+    tokens.check(head, access)
   }
+}
+
+/** The headers that tell a client what it may do: those of CORS, and the limit of a read token. */
+export function accessHeaders(
+  exchange: HttpExchange,
+  crossOrigin: CrossOrigin,
+): Readonly<Record<string, string>> {
+  const headers = crossOrigin.headers(exchange)
+  return exchange.token === 'read' ? { ...headers, 'hearsay-access': 'read' } : headers
 }
 
 export function isHealthCheck({ method, path }: RequestHead): boolean {
@@ -58,10 +65,6 @@ export function isHealthCheck({ method, path }: RequestHead): boolean {
  */
 function isHostlessHealthCheck(head: RequestHead): boolean {
   return head.header('host') === undefined && isHealthCheck(head)
-}
-
-function digest(text: string): Buffer {
-  return hash('sha256', text, 'buffer')
 }
 
 /**
@@ -108,12 +111,6 @@ function refuseAutomaticWrite(head: RequestHead): void {
   )
 }
 
-function unauthorized(authorization: string): HttpProblem {
-  const detail = authorization === '' ? 'A bearer token is required.' : 'The bearer token is wrong.'
-  const headers = { 'www-authenticate': 'Bearer realm="hearsay"' }
-  return new HttpProblem('ERR_UNAUTHORIZED', detail, { headers })
-}
-
 /**
  * The headers of a preflight response. They allow the methods and request headers that the API's
  * clients need.
@@ -126,7 +123,7 @@ const allowed = {
 }
 const exposed = {
   'access-control-expose-headers':
-    'etag, retry-after, location, hearsay-origin, hearsay-modified-at, hearsay-expires-at, hearsay-incomplete, hearsay-delete-ignored',
+    'etag, retry-after, location, hearsay-access, hearsay-origin, hearsay-modified-at, hearsay-expires-at, hearsay-incomplete, hearsay-delete-ignored',
 }
 
 /** Implements CORS for the origins that the operator listed with `--cors-origin`. */

@@ -2,10 +2,11 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { httpLimits } from '../../contract/limits.ts'
 import { HttpProblem } from '../../contract/problem.ts'
 import type { ReadinessReason } from '../../contract/schemas.ts'
-import { CrossOrigin, createGuard, type Guard, isHealthCheck } from './guard.ts'
+import { accessHeaders, CrossOrigin, createGuard, type Guard, isHealthCheck } from './guard.ts'
 import { HttpExchange } from './server/exchange.ts'
 import { problemOf, problemReply } from './server/problem-reply.ts'
 import { jsonReply, type Reply, write } from './server/reply.ts'
+import { type GivenTokens, Tokens } from './tokens.ts'
 
 /**
  * Answers health checks while the agent loads its store, so that no liveness probe kills it. Other
@@ -20,9 +21,9 @@ export class StartingApp {
   private readonly waiting = new Map<IncomingMessage, ServerResponse>()
   private api: RequestListener | undefined
 
-  constructor(token: string | undefined, corsOrigins: readonly string[]) {
+  constructor(tokens: GivenTokens, corsOrigins: readonly string[]) {
     this.crossOrigin = new CrossOrigin(corsOrigins)
-    this.guard = createGuard(token, this.crossOrigin)
+    this.guard = createGuard(new Tokens(tokens), this.crossOrigin)
   }
 
   readonly answer = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
@@ -37,7 +38,7 @@ export class StartingApp {
     } catch (error) {
       reply = problemReply(problemOf(error))
     }
-    if (reply !== undefined) write(outgoing, reply, this.crossOrigin.headers(exchange))
+    if (reply !== undefined) write(outgoing, reply, accessHeaders(exchange, this.crossOrigin))
   }
 
   /** Passes the waiting requests to the API, in order, and from now on all new requests too. */
@@ -52,7 +53,7 @@ export class StartingApp {
     const percent = Math.floor(100 * this.loaded)
     const text = `This member is loading its keys from disk, and has done ${percent} %. Wait a moment.`
     if (isHealthCheck(exchange)) {
-      this.guard(exchange, { open: true, writes: false })
+      this.guard(exchange, { access: 'open', writes: false })
       if (path === '/healthz') return jsonReply({ status: 'ok', loadedPercent: percent })
       const reasons: ReadinessReason[] = [{ code: 'loading', text }]
       return jsonReply({ status: 'not-ready', reasons }, 503, { 'retry-after': '1' })

@@ -80,7 +80,7 @@ function reply(path: string, file: PageFile, head: Pick<RequestHead, 'header'>):
     'cache-control': isConstant ? 'public, max-age=31536000, immutable' : 'no-cache',
     ...(file.size > 1 && { vary: 'accept-encoding' }),
   }
-  if (hasTag(head.header('if-none-match'), tag, 'weak too')) return new Reply('', headers, 304)
+  if (hasTag(head.header('if-none-match'), tag)) return new Reply('', headers, 304)
   return new Reply(bytes, {
     ...headers,
     'content-type': contentTypes[extname(path)] ?? 'application/octet-stream',

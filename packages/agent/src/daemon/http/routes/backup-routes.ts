@@ -31,6 +31,7 @@ export function backupRoutes(agent: AgentServices): Route[] {
   return afterFirstCopy(agent, [
     route({
       call: 'GET /v1/export',
+      access: 'read',
       summary: 'A page of keys on this member, with their values',
       query: kvExportQuery,
       headers: {
@@ -48,6 +49,7 @@ export function backupRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'POST /v1/import',
+      access: 'write',
       summary: 'Write many keys, each as PUT /v1/kv/{key} would; some may fail while others do not',
       body: { json: kvImportSchema, maxBytes: httpLimits.importBytes },
       answer: { description: 'The number of keys that were written', json: kvImportedSchema },

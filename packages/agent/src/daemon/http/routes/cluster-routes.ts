@@ -24,6 +24,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
   return [
     route({
       call: 'POST /v1/join',
+      access: 'write',
       summary: 'Join other members',
       body: { json: joinRequestSchema },
       answer: {
@@ -42,6 +43,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'POST /v1/leave',
+      access: 'write',
       summary: 'Leave the cluster; the agent ends afterwards',
       answer: { description: 'The agent has announced that it leaves', json: leftSchema },
       problems: { 502: 'The agent has left, but a member that stays may lack some of its keys' },
@@ -55,6 +57,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'POST /v1/broadcast',
+      access: 'write',
       summary: 'Gossip a message to some of the members',
       query: broadcastQuery,
       // This is the largest payload of a UDP packet.
@@ -74,6 +77,7 @@ export function clusterRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/events',
+      access: 'read',
       summary: 'The events of the cluster, as server-sent events. Last-Event-ID resumes the stream',
       query: eventsQuery,
       headers: { 'Last-Event-ID': 'Resume after the event that has this id' },

@@ -27,8 +27,8 @@ export function exampleRoutes(agent: AgentServices): Route[] {
   return afterFirstCopy(agent, [
     route({
       call: 'GET /add',
+      access: 'write',
       summary: 'Write a key, as in the Go example',
-      writes: true,
       query: exampleAddQuery,
       answer: nothing,
       handle: async ({ client, query: { key = '', val = '' } }) => {
@@ -41,6 +41,7 @@ export function exampleRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /get',
+      access: 'read',
       summary: 'Read a key, as in the Go example: a missing key gives an empty body',
       query: exampleReadQuery,
       answer: { description: 'The bytes of the value', contentType: 'text/plain' },
@@ -52,8 +53,8 @@ export function exampleRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /del',
+      access: 'write',
       summary: 'Delete a key, as in the Go example',
-      writes: true,
       query: exampleReadQuery,
       answer: {
         ...nothing,

@@ -1,6 +1,7 @@
 import { type Change, type KeyValueStore, KvError, type WriteOptions } from '@hearsay/kv'
 import { cursorOf, getPacked, withoutCopies } from '@hearsay/kv/internal'
 import { bytesJson } from '../../../contract/bytes-json.ts'
+import { versionOfTag } from '../../../contract/entity-tag.ts'
 import { type KvChangeJson, maxWatchedValueBytes } from '../../../contract/kv-schemas.ts'
 import { HttpProblem } from '../../../contract/problem.ts'
 import { isoTime } from '../../../output/iso-time.ts'
@@ -35,7 +36,7 @@ export function readAnswer(store: KeyValueStore, key: string, client: Client): R
     'hearsay-origin': encodeURIComponent(origin.toWellFormed()),
   }
   if (expiresAt !== undefined) headers['hearsay-expires-at'] = new Date(expiresAt).toISOString()
-  const isKnown = hasTag(client.header('if-none-match'), version, 'weak too')
+  const isKnown = hasTag(client.header('if-none-match'), version)
   if (isKnown) return new Reply('', headers, 304)
   headers['content-type'] = 'application/octet-stream'
   return valueReply(value, headers)
@@ -59,8 +60,8 @@ export function writeConditions(client: Client): Pick<WriteOptions, 'ifVersion' 
     throw new HttpProblem('ERR_HEADER', 'If-Match and If-None-Match cannot be combined.')
   }
   if (ifNoneMatch !== undefined) return { ifAbsent: true }
-  const ifVersion = /^"?([\w-]+)"?$/.exec(ifMatch ?? '')?.[1]
-  return ifVersion === undefined ? {} : { ifVersion }
+  const ifVersion = versionOfTag(ifMatch ?? '')
+  return /^[\w-]+$/.test(ifVersion) ? { ifVersion } : {}
 }
 
 /** Throws if the request has an If-Match that the key's version does not meet. */

@@ -76,6 +76,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
   return afterFirstCopy(agent, [
     route({
       call: 'GET /v1/kv/{key...}',
+      access: 'read',
       summary: 'The value of a key on this member; ETag is its version',
       query: kvReadQuery,
       headers: {
@@ -111,13 +112,14 @@ export function kvRoutes(agent: AgentServices): Route[] {
       },
       handle: (input) => {
         const key = keyOf(input)
-        return input.query.watch
-          ? watchStream(streams, store, { key }, input)
-          : readAnswer(store, key, input.client)
+        if (!input.query.watch) return readAnswer(store, key, input.client)
+        checkMatch(input.client, key, getPacked(store, key)?.version)
+        return watchStream(streams, store, { key }, input)
       },
     }),
     route({
       call: 'PUT /v1/kv/{key...}',
+      access: 'write',
       summary: 'Write a key. A condition is checked with all members',
       query: kvPutQuery,
       headers: { ...ifMatch, 'If-None-Match': 'With *, the key is written only if it is missing' },
@@ -144,9 +146,10 @@ export function kvRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'DELETE /v1/kv/{key...}',
+      access: 'write',
       summary: 'Delete a key. If-Match is checked with all members',
       query: kvDeleteQuery,
-      headers: ifMatch,
+      headers: { ...ifMatch, 'If-None-Match': 'With *, an existing key is not deleted' },
       answer: writeAnswer,
       problems: {
         404: 'There was no such key on this member; without a condition, an earlier write that is still on its way is deleted, unless the answer has the header Hearsay-Delete-Ignored',
@@ -176,6 +179,7 @@ export function kvRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/kv',
+      access: 'read',
       summary: 'List the keys on this member in byte order, without their values',
       query: kvListQuery,
       headers: { ...resumeHeader, ...allowIncomplete },

@@ -22,6 +22,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
   return [
     route({
       call: 'GET /v1/members',
+      access: 'read',
       summary: 'All known members, including failed ones that were not dismissed',
       query: stateQuery,
       answer: { description: 'The members, by name', json: membersSchema },
@@ -32,6 +33,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/members/{name}',
+      access: 'read',
       summary: 'One member',
       answer: { description: 'The member', json: memberSchema },
       handle: ({ parameters: { name = '' } }) => {
@@ -42,6 +44,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'DELETE /v1/members/{name}',
+      access: 'write',
       summary:
         'Dismiss a member that is gone: no agent shows it or looks for it any more, until it comes back',
       answer: { description: 'This agent has dismissed the member', json: dismissedSchema },
@@ -60,6 +63,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'POST /v1/members/{name}/messages',
+      access: 'write',
       summary:
         'Send a message to one member: a packet on a best-effort basis, or reliably by stream',
       query: reliableQuery,
@@ -74,6 +78,7 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'POST /v1/members/{name}/ping',
+      access: 'read',
       summary: 'Ping one member now',
       answer: { description: 'The round-trip time, and the payload of the ack', json: pingSchema },
       handle: async ({ parameters, client }) => {
@@ -85,12 +90,14 @@ export function memberRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/self',
+      access: 'read',
       summary: 'The member of this agent',
       answer: { description: 'The member', json: memberSchema },
       handle: () => memberJson(list.local),
     }),
     route({
       call: 'PUT /v1/self/meta',
+      access: 'write',
       summary: 'Replace the metadata of this agent, or with --serf its tags, until it restarts',
       headers: { 'If-Match': 'The `incarnation` that GET /v1/self must still report' },
       body: { maxBytes: limits.metaBytes },

@@ -17,14 +17,10 @@ import { type Route, route } from '../routing/route.ts'
 import { jsonReply, Reply } from '../server/reply.ts'
 import type { AgentServices } from './agent-services.ts'
 
-/**
- * Routes for operators and their tools.
- * @param hasToken whether the API requires a token. Without a token, it never reveals gossip keys
- */
+/** Routes for operators and their tools. */
 export function operatorRoutes(
   agent: AgentServices,
   report: Pick<ConfigJson, 'store' | 'values' | 'settings'>,
-  hasToken: boolean,
 ): Route[] {
   const { list, metrics } = agent
   const body = { json: keyRequestSchema }
@@ -34,11 +30,15 @@ export function operatorRoutes(
   return [
     route({
       call: 'GET /v1/keys',
+      access: 'read',
       summary: 'The gossip keys, by their ids',
       query: keysQuery,
       answer,
       handle: async ({ client, query }) => {
-        if (query.reveal && !hasToken) {
+        if (query.reveal && client.token === 'read') {
+          throw new HttpProblem('ERR_READ_ONLY_TOKEN', 'This token may not see the gossip keys.')
+        }
+        if (query.reveal && client.token !== 'full') {
           const hint = 'Start the agent with HEARSAY_TOKEN, or tell keys apart by their ids.'
           const detail = 'Keys are revealed only if the API requires a token.'
           throw new HttpProblem('ERR_KEY', detail, { status: 403, hint })
@@ -59,6 +59,7 @@ export function operatorRoutes(
     }),
     route({
       call: 'POST /v1/keys',
+      access: 'write',
       summary: 'Add a gossip key, or make a key the primary one',
       body,
       answer,
@@ -78,6 +79,7 @@ export function operatorRoutes(
     }),
     route({
       call: 'DELETE /v1/keys',
+      access: 'write',
       summary: 'Remove a gossip key other than the primary one',
       body,
       answer,
@@ -88,6 +90,7 @@ export function operatorRoutes(
     }),
     route({
       call: 'GET /v1/stats',
+      access: 'read',
       summary: 'Counters and gauges of the member and of its key/value store',
       answer: { description: 'The current values', json: statsSchema },
       handle: () => ({
@@ -103,6 +106,7 @@ export function operatorRoutes(
     }),
     route({
       call: 'GET /v1/config',
+      access: 'read',
       summary: 'The configuration in effect, each value with its source; secrets are hidden',
       answer: { description: 'The configuration', json: configSchema },
       handle: () => ({
@@ -115,21 +119,22 @@ export function operatorRoutes(
     }),
     route({
       call: 'GET /metrics',
+      access: 'metrics',
       summary: 'Metrics for Prometheus',
       answer: { description: "Prometheus' text format", contentType: 'text/plain' },
       handle: async () => new Reply(await metrics.text(), { 'content-type': metrics.contentType }),
     }),
     route({
       call: 'GET /healthz',
+      access: 'open',
       summary: 'Whether the process answers',
-      open: true,
       answer: { description: 'The check passed', json: healthSchema },
       handle: () => ({ status: 'ok' }),
     }),
     route({
       call: 'GET /readyz',
+      access: 'open',
       summary: 'Whether the member is ready: it is in its cluster, and its store takes writes',
-      open: true,
       answer: { description: 'The check passed', json: healthSchema },
       otherAnswers: [
         {

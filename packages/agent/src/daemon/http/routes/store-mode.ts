@@ -6,8 +6,7 @@ import type { Route } from '../routing/route.ts'
 export function inStoreMode(mode: StoreMode, routes: readonly Route[]): Route[] {
   return routes.map((route) => {
     if (mode === 'none') return { ...route, run: refuseWithoutStore }
-    const writes = route.method !== 'GET' || route.writes === true
-    return mode === 'read-only' && writes ? { ...route, run: refuseWrite } : route
+    return mode === 'read-only' && route.access === 'write' ? { ...route, run: refuseWrite } : route
   })
 }
 

@@ -13,6 +13,7 @@ export function syncRoutes(agent: AgentServices): Route[] {
   return afterFirstCopy(agent, [
     route({
       call: 'GET /v1/sync',
+      access: 'read',
       summary: 'Wait until this member has the keys that the live agents have under a prefix',
       query: kvSyncQuery,
       answer: { description: 'Every live agent has answered', json: kvSyncedSchema },

@@ -23,12 +23,14 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
   return [
     route({
       call: 'GET /v1/topics',
+      access: 'read',
       summary: 'All topics, with their publishers and subscribers',
       answer: { description: 'The topics', json: topicsSchema },
       handle: () => census.topics(),
     }),
     route({
       call: 'POST /v1/topics/{name...}',
+      access: 'write',
       summary:
         'Publish the JSON body to all subscribers. With the type application/x-ndjson, each line is a message. With application/octet-stream, the body is sent as bytes',
       body: { maxBytes: linkLimits.publicationBytes, isAnyJson: true },
@@ -44,6 +46,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
     }),
     route({
       call: 'GET /v1/topics/{name...}',
+      access: 'read',
       summary:
         'Subscribe: each message as a server-sent event, and a `gap` event if messages may be missing',
       headers: { 'Last-Event-ID': 'With any value, the stream begins with a `gap` event' },
@@ -61,6 +64,7 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
     }),
     route({
       call: 'POST /v1/ask/{name...}',
+      access: 'write',
       summary:
         'Call a request handler on one member. The body is its argument: JSON, empty, or bytes with the type application/octet-stream',
       query: askQuery,
@@ -97,18 +101,21 @@ export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[
     }),
     route({
       call: 'GET /v1/links',
+      access: 'read',
       summary: 'The connections between members that carry topics and requests',
       answer: { description: 'The open connections', json: linksSchema },
       handle: () => census.links(),
     }),
     route({
       call: 'GET /v1/owners',
+      access: 'read',
       summary: 'Which members handle which requests, and where singletons run',
       answer: { description: 'The handlers and singletons, sorted by name', json: ownersSchema },
       handle: () => census.owners(),
     }),
     route({
       call: 'GET /v1/owners/{key...}',
+      access: 'read',
       summary: 'Which member owns a key',
       query: ownerQuery,
       answer: { description: 'The key and its owner', json: ownerSchema },

@@ -15,18 +15,21 @@ export function viewRoutes(agent: AgentServices): Route[] {
   return [
     route({
       call: 'GET /v1/view',
+      access: 'read',
       summary: 'The diagnosis, and how each agent sees the other members',
       answer: { description: 'The current view', json: viewSchema },
       handle: () => diagnosis.view(),
     }),
     route({
       call: 'GET /v1/changes',
+      access: 'read',
       summary: 'The changes of state that members saw in the last hour',
       answer: { description: 'Gathered from up to 64 agents', json: changesSchema },
       handle: () => diagnosis.changes(),
     }),
     route({
       call: 'GET /v1/history',
+      access: 'read',
       summary: 'The metrics of this member for the last 15 minutes',
       query: historyQuery,
       answer: { description: 'One value per second for each metric', json: historySchema },
@@ -34,6 +37,7 @@ export function viewRoutes(agent: AgentServices): Route[] {
     }),
     route({
       call: 'GET /v1/spread',
+      access: 'read',
       summary: 'Which members have a write that was made here with ?trace, and after how long',
       query: spreadQuery,
       answer: { description: 'The confirmations so far', json: spreadSchema },

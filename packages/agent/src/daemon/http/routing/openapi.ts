@@ -84,7 +84,8 @@ function operation(route: Route, hasToken: boolean): Json {
   return {
     summary: route.summary,
     operationId: operationId(route),
-    ...(hasToken && { security: route.open === true ? [] : [{ token: [] }] }),
+    ...(hasToken && { security: route.access === 'open' ? [] : [{ token: [] }] }),
+    'x-access': route.access,
     parameters: [...pathParameters(route), ...queryParameters(route), ...headerParameters(route)],
     ...(route.body !== undefined && { requestBody: requestBody(route.body) }),
     responses: responses([

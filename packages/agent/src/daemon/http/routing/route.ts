@@ -6,6 +6,16 @@ import type { HttpExchange } from '../server/exchange.ts'
 import { parseQuery } from '../server/query.ts'
 import { jsonReply, Reply, StreamReply } from '../server/reply.ts'
 import type { Room } from '../server/room.ts'
+import { preconditionChecker } from './preconditions.ts'
+
+/**
+ * What a route needs, if the agent has tokens:
+ * - `open`: no token. The route also skips the request queue, as health checks must.
+ * - `metrics`: any token.
+ * - `read`: the read token or the full token. The route must change nothing, and show no secret.
+ * - `write`: the full token.
+ */
+export type Access = 'open' | 'metrics' | 'read' | 'write'
 
 /** One route of the API: its documentation, the schemas of its input, and its handler. */
 export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType> {
@@ -14,12 +24,12 @@ export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType
    */
   readonly call: `${'GET' | 'PUT' | 'POST' | 'DELETE'} /${string}`
   readonly summary: string
-  /** Whether the route needs no token and skips the request queue, as health checks do. */
-  readonly open?: boolean
-  /** Whether this GET changes data. HEAD requests and prefetches are then refused. */
-  readonly writes?: boolean
+  readonly access: Access
   readonly query?: Query
-  /** The request headers that the handler reads, each with its description. */
+  /**
+   * The request headers that the handler reads, each with its description. A request with a
+   * precondition, such as If-Match, is refused unless that header is listed here.
+   */
   readonly headers?: Readonly<Record<string, string>>
   /** The schema of a JSON body, or the size limit of a body that the handler reads as bytes. */
   readonly body?: BodyDefinition<Body>
@@ -57,7 +67,7 @@ export interface RouteInput<Query, Body> {
   /** The request's headers, and signals that abort when the client disconnects. */
   readonly client: Pick<
     HttpExchange,
-    'address' | 'header' | 'gone' | 'connectionClosed' | 'tookEffect'
+    'address' | 'token' | 'header' | 'gone' | 'connectionClosed' | 'tookEffect'
   >
   /** The values of the path's `{placeholders}`, percent-decoded by `decodePart`. */
   readonly parameters: Readonly<Record<string, string>>
@@ -75,6 +85,8 @@ export type Replied = Reply | StreamReply
 export interface Route extends RouteDefinition<z.ZodType, z.ZodType> {
   readonly method: string
   readonly path: string
+  /** Whether this is a GET that changes data. HEAD requests and prefetches are then refused. */
+  readonly writes: boolean
   /**
    * Validates the input and calls the handler. It returns synchronously if the route has no request
    * body and the handler is synchronous, which speeds up the most common request: reading a key.
@@ -93,13 +105,18 @@ const nothing = new Uint8Array(0)
 export function route<Query extends z.ZodType, Body extends z.ZodType>(
   definition: RouteDefinition<Query, Body>,
 ): Route {
-  const { answer, body, handle } = definition
+  const { access, answer, body, call, handle, headers = {} } = definition
+  const [method = '', path = ''] = call.split(' ')
+  const writes = method === 'GET' && access === 'write'
+  const isPlainGet = method === 'GET' && !writes
+  const checkPreconditions = preconditionChecker(call, Object.keys(headers), isPlainGet)
   const checkQuery = queryChecker(definition.query)
   const replied = (result: unknown): Replied =>
     result instanceof Reply || result instanceof StreamReply
       ? result
       : jsonReply(result, Number(answer.status ?? 200))
   const run: Route['run'] = (exchange, parameters, room) => {
+    checkPreconditions(exchange)
     const query = checkQuery(exchange.search) as z.output<Query>
     const answered = (bytes: Uint8Array, json: z.output<Body>) => {
       const result = handle({ client: exchange, parameters, query, json, bytes })
@@ -108,8 +125,8 @@ export function route<Query extends z.ZodType, Body extends z.ZodType>(
     if (body === undefined) return answered(nothing, undefined as z.output<Body>)
     return withBody(exchange, room, body, answered)
   }
-  const [method = '', path = ''] = definition.call.split(' ')
-  return { ...(definition as unknown as RouteDefinition<z.ZodType, z.ZodType>), method, path, run }
+  const untyped = definition as unknown as RouteDefinition<z.ZodType, z.ZodType>
+  return { ...untyped, method, path, writes, run }
 }
 
 async function withBody<Body extends z.ZodType>(

@@ -52,20 +52,20 @@ class PathRoutes {
 
   add(route: Route): void {
     this.routes.set(route.method, route)
-    this.open ||= route.open === true
-    this.writes ||= route.writes === true
+    this.open ||= route.access === 'open'
+    this.writes ||= route.writes
   }
 
-  /**
-   * Returns the route for a method. HEAD uses the GET route, unless that writes.
-   * @throws HttpProblem 405
-   */
-  route(method: string): Route {
+  /** Returns the route for a method. HEAD uses the GET route, unless that writes. */
+  route(method: string): Route | undefined {
     const route = this.routes.get(method === 'HEAD' ? 'GET' : method)
-    if (route !== undefined && !(method === 'HEAD' && route.writes === true)) return route
+    return method === 'HEAD' && route?.writes === true ? undefined : route
+  }
+
+  wrongMethod(method: string): HttpProblem {
     const allowed = [...this.routes.keys()].join(', ')
     const text = `${this.path} takes ${allowed}, not ${method}.`
-    throw new HttpProblem('ERR_METHOD', text, { headers: { allow: allowed } })
+    return new HttpProblem('ERR_METHOD', text, { headers: { allow: allowed } })
   }
 }
 

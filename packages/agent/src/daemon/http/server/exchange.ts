@@ -9,6 +9,8 @@ export interface RequestHead {
   readonly header: (name: string) => string | undefined
 }
 
+export type TokenKind = 'full' | 'read' | 'metrics'
+
 const closedSignals = new WeakMap<Socket, AbortSignal>()
 
 export class HttpExchange implements RequestHead {
@@ -23,6 +25,8 @@ export class HttpExchange implements RequestHead {
    * requests on the connection wait until then.
    */
   pipeline: Pipeline | undefined
+  /** Which of the agent's tokens the request has. The guard sets this. */
+  token: TokenKind | undefined
   private aborter: AbortController | undefined
 
   constructor(incoming: IncomingMessage, outgoing: ServerResponse) {

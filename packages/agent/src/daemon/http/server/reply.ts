@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import { agentHeader } from '../../../contract/agent-header.ts'
+import { versionOfTag } from '../../../contract/entity-tag.ts'
 import { httpLimits } from '../../../contract/limits.ts'
 import { jsonText } from '../../../output/printable.ts'
 import { partsOf } from '../../../output/streams.ts'
@@ -66,18 +67,10 @@ export function entityTag(version: string): string {
   return `"${version}"`
 }
 
-/**
- * Whether the header, which is a list of entity tags or `*`, matches the version. A tag may lack
- * its quotes, because our JSON responses give versions without them.
- */
-export function hasTag(
-  header: string | undefined,
-  version: string | undefined,
-  weak?: 'weak too',
-): boolean {
+/** Whether the header, which is a list of entity tags or `*`, matches the version. */
+export function hasTag(header: string | undefined, version: string | undefined): boolean {
   if (header === undefined || version === undefined) return false
-  const matching = ['*', version, entityTag(version), ...(weak ? [`W/${entityTag(version)}`] : [])]
-  return header.split(',').some((each) => matching.includes(each.trim()))
+  return header.split(',').some((tag) => tag.trim() === '*' || versionOfTag(tag) === version)
 }
 
 /** Headers of every response. Browsers must not guess its type, or let other pages embed it. */
