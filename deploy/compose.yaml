@@ -17,6 +17,9 @@ x-agent: &agent
     HEARSAY_JOIN: agents
     HEARSAY_KEY: ${HEARSAY_KEY:?make one with `npx hearsay keygen`}
     HEARSAY_TOKEN: ${HEARSAY_TOKEN:?any secret text; the HTTP API asks for it}
+    # Optional: the token for Prometheus, which opens only /metrics, and a token that only reads.
+    HEARSAY_METRICS_TOKEN: ${HEARSAY_METRICS_TOKEN:-}
+    HEARSAY_READ_TOKEN: ${HEARSAY_READ_TOKEN:-}
   networks: &networks
     gossip:
       aliases: [agents]

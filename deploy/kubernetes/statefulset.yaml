@@ -17,8 +17,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: hearsay
-      # /metrics needs the token, which a prometheus.io/scrape annotation cannot supply. Use the job
-      # in ../prometheus/prometheus.yml, or podmonitor.yaml beside it.
+      # /metrics needs the metrics token, which a prometheus.io/scrape annotation cannot supply. Use
+      # the job in ../prometheus/prometheus.yml, or podmonitor.yaml beside it.
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -81,6 +81,12 @@ spec:
                 secretKeyRef:
                   name: hearsay
                   key: http-token
+            - name: HEARSAY_METRICS_TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: hearsay
+                  key: metrics-token
+                  optional: true
           ports:
             - name: gossip-tcp
               containerPort: 7946

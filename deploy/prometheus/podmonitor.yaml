@@ -1,5 +1,5 @@
-# Lets the Prometheus Operator scrape the pods of ../kubernetes with their token. Apply it in their
-# namespace, and let Prometheus through ../kubernetes/networkpolicy.yaml.
+# Lets the Prometheus Operator scrape the pods of ../kubernetes with their metrics token. Apply it in
+# their namespace, and let Prometheus through ../kubernetes/networkpolicy.yaml.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -14,4 +14,4 @@ spec:
       authorization:
         credentials:
           name: hearsay
-          key: http-token
+          key: metrics-token

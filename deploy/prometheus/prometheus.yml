@@ -2,7 +2,7 @@
 #
 #   promtool check config prometheus.yml && prometheus --config.file prometheus.yml
 #
-# The token that the agents were started with is read from the file `hearsay-token`.
+# Put the agents' HEARSAY_METRICS_TOKEN, which opens only /metrics, in the file `hearsay-metrics-token`.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -14,7 +14,10 @@ scrape_configs:
     metrics_path: /metrics
     authorization:
       type: Bearer
-      credentials_file: hearsay-token
+      credentials_file: hearsay-metrics-token
+    # For agents with --http-tls-cert:
+    # scheme: https
+    # tls_config: { ca_file: hearsay-ca.pem }
     static_configs:
       - targets: ["10.0.0.5:4001", "10.0.0.6:4001", "10.0.0.7:4001"]
     # One DNS name for all agents, as in deploy/compose.yaml, instead of the targets:

@@ -45,7 +45,7 @@ async function alerts() {
   for (const file of ['prometheus.yml', 'hearsay.rules.yml']) {
     copyFileSync(join(folder, file), join(scratch, file))
   }
-  writeFileSync(join(scratch, 'hearsay-token'), 'token')
+  writeFileSync(join(scratch, 'hearsay-metrics-token'), 'token')
   writeFileSync(join(scratch, 'queries.rules.yml'), queryRules())
   return add(
     await promtool('check', 'config', join(scratch, 'prometheus.yml')),

@@ -107,6 +107,17 @@ describe('deploy/', () => {
     expect(used.filter((name) => !exposed.has(name))).toEqual([])
   })
 
+  it("gives Prometheus only the agents' metrics token", () => {
+    const key = /HEARSAY_METRICS_TOKEN.+?key: (\S+)/s.exec(read('deploy/kubernetes/statefulset.yaml'))?.[1]
+    expect(read('deploy/prometheus/podmonitor.yaml')).toContain(`key: ${key}\n`)
+    for (const file of ['kubernetes/secret.yaml.example', '../docs/operations/agent.md']) {
+      expect(read(`deploy/${file}`)).toContain(key)
+    }
+    for (const file of ['prometheus/prometheus.yml', 'compose.yaml', 'systemd/agent.env.example']) {
+      expect(read(`deploy/${file}`)).toContain('HEARSAY_METRICS_TOKEN')
+    }
+  })
+
   it('has a test for every alert', () => {
     const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
     const tested = read('deploy/prometheus/hearsay.rules.test.yml')

@@ -1,7 +1,7 @@
 import { cleanEnvironment } from '@hearsay/input'
 import { Command, CommanderError, Option } from 'commander'
 import { checkEncoding } from '../configuration/as-typed.ts'
-import { commonFlags } from '../configuration/common-flags.ts'
+import { commonFlags, withImpliedTls } from '../configuration/common-flags.ts'
 import { readConfigurationFile, soundsLikeJoin } from '../configuration/file.ts'
 import { type Flag, flagName, type Values } from '../configuration/flag.ts'
 import { type Given, resolveFlags, unknownVariableWarnings } from '../configuration/resolve.ts'
@@ -198,7 +198,7 @@ async function runCommand(
   const known = needsAll ? flagNames(await loadCommands()) : own
   const effective = [...(isAgent ? own : known).keys()]
   const files = paths.map((path) => readConfigurationFile(path, known, effective))
-  const given = resolveFlags(flags, { commandLine, environment, files })
+  const given = withImpliedTls(resolveFlags(flags, { commandLine, environment, files }))
   // HEARSAY_SEED and HEARSAY_NODES are for other commands, but an agent's user means HEARSAY_JOIN.
   const expected = [...known.keys()].filter((name) => !soundsLikeJoin(name))
   const notes = [

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { advertiseHost, isWildcardHost } from '@hearsay/memberlist/internal'
+import { advertiseHost, isWildcardHost, type KeyPairFiles } from '@hearsay/memberlist/internal'
 import { usageFailure } from '../failure.ts'
 import { type GivenAddress, isLoopback } from './address.ts'
 import type { agentFlags } from './agent-flags.ts'
@@ -22,6 +22,7 @@ export interface AgentConfiguration extends Values<typeof agentFlags>, GossipCon
    */
   readonly bind: GivenAddress
   readonly http: GivenAddress
+  readonly httpTls: KeyPairFiles | undefined
   readonly storeMode: StoreMode
   /** Where `key` was given, as messages name it. */
   readonly keySetting: string
@@ -61,7 +62,15 @@ export async function agentConfiguration(resolved: ResolvedFlags): Promise<Agent
   checkExposure(resolved, bind, http)
   const gossip = gossipConfiguration(resolved)
   const storeMode = gossip.kv === 'none' ? 'none' : storeModeOf(resolved, gossip.kv)
-  return { ...values, bind, advertise, http, ...gossip, storeMode, keySetting: origins.key.label }
+  const addresses = { bind, advertise, http, httpTls: httpTlsOf(resolved) }
+  return { ...values, ...addresses, ...gossip, storeMode, keySetting: origins.key.label }
+}
+
+function httpTlsOf({ values }: ResolvedFlags): KeyPairFiles | undefined {
+  const { httpTlsCert: certFile, httpTlsKey: keyFile } = values
+  if (certFile !== undefined && keyFile !== undefined) return { certFile, keyFile }
+  if (certFile === undefined && keyFile === undefined) return undefined
+  throw usageFailure('TLS for the HTTP API needs both --http-tls-cert and --http-tls-key.')
 }
 
 function storeModeOf({ values, origins }: ResolvedFlags, wire: 'native' | 'go-example'): StoreMode {

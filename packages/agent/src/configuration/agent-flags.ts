@@ -119,6 +119,12 @@ export const agentFlags = {
     defaultText: '127.0.0.1:4001, or the next free port if that is taken',
   }),
   port: single('N', 'port for the HTTP API', readPort),
+  httpTlsCert: single(
+    'FILE',
+    'PEM certificate with which the HTTP API uses TLS; a renewed file is used without a restart',
+    readPath,
+  ),
+  httpTlsKey: single('FILE', 'PEM private key for --http-tls-cert', readPath),
   token: single(
     'T',
     'bearer token that opens the whole HTTP API; prefer HEARSAY_TOKEN',

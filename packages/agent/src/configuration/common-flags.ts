@@ -2,9 +2,10 @@ import { colorChoices } from '../output/color.ts'
 import { type Format, formats } from '../output/output.ts'
 import { addressText, readAddress } from './address.ts'
 import { readDuration } from './duration.ts'
-import { choice, defaulted, oneOf, repeated, single } from './flag.ts'
+import { choice, defaulted, type Flags, oneOf, repeated, single } from './flag.ts'
 import { readPath } from './path.ts'
 import { Refusal } from './refusal.ts'
+import type { Resolved } from './resolve.ts'
 
 export const commonFlags = {
   config: repeated(
@@ -32,6 +33,11 @@ export const clientFlags = {
   token: single('T', "the agent's bearer token; prefer HEARSAY_TOKEN", readToken, {
     secret: true,
   }),
+  caFile: single(
+    'FILE',
+    "PEM certificates of the CAs that may sign the agent's certificate. With it, HOST:PORT means https://",
+    readPath,
+  ),
   timeout: timeoutFlag('30s'),
 }
 
@@ -47,6 +53,7 @@ export function readBaseUrl(text: string): string {
     if (!URL.canParse(text)) throw new Refusal(urlTakes)
     const url = new URL(text)
     if (url.search !== '' || url.hash !== '') throw new Refusal(urlTakes)
+    url.hostname = { '0.0.0.0': '127.0.0.1', '[::]': '[::1]' }[url.hostname] ?? url.hostname
     return `${url.origin}${url.pathname.replace(/\/+$/, '')}`
   }
   const { host, port = 4001 } = readAddress(text)
@@ -55,6 +62,17 @@ export function readBaseUrl(text: string): string {
   // listen address, such as 0.0.0.0.
   const reached = host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '::1' : host
   return `http://${addressText(reached, port)}`
+}
+
+/**
+ * Makes an address without a scheme use TLS if `--ca-file` is given. In the agent's own environment,
+ * HEARSAY_HTTP is its listen address, which cannot be a URL.
+ */
+export function withImpliedTls(resolved: Resolved<Flags>): Resolved<Flags> {
+  const { caFile, http } = resolved.values
+  const hasScheme = resolved.texts['http']?.at(-1)?.includes('://') === true
+  if (caFile === undefined || typeof http !== 'string' || hasScheme) return resolved
+  return { ...resolved, values: { ...resolved.values, http: http.replace('http:', 'https:') } }
 }
 
 /** Validates that a token can be sent in an Authorization header. */

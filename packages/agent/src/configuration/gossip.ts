@@ -85,7 +85,10 @@ function tlsOf({ values }: ResolvedFlags): TlsOptions | undefined {
   if (transport !== 'tls' && (certFile ?? keyFile ?? caFile ?? serverName) === undefined)
     return undefined
   if (transport === 'udp')
-    throw usageFailure('The --tls flags need --transport tls or --transport tcp.')
+    throw usageFailure(
+      'The --tls flags need --transport tls or --transport tcp.',
+      'For the HTTP API, use --http-tls-cert and --http-tls-key.',
+    )
   if (certFile === undefined || keyFile === undefined || caFile === undefined) {
     throw usageFailure('TLS needs all of --tls-cert, --tls-key and --tls-ca.')
   }

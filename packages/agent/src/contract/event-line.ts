@@ -24,7 +24,7 @@ const hues: Partial<Record<AgentEvent['event'], Hue>> = {
 function describe(event: AgentEvent): string {
   switch (event.event) {
     case 'ready':
-      return `${event.name} gossips at ${event.gossip}; HTTP at http://${event.http}`
+      return `${event.name} gossips at ${event.gossip}; HTTP at ${event.tls ? 'https' : 'http'}://${event.http}`
     case 'join':
     case 'alive':
     case 'leave':

@@ -43,7 +43,11 @@ const ownProblems = {
   ERR_NO_STORE: [501, 'Ask another agent, or start this one with --kv native.'],
   ERR_QUERY: [400, seeApi],
   ERR_READ_ONLY_TOKEN: [403, "Use the agent's full token, which it was given as HEARSAY_TOKEN."],
-  ERR_REQUEST: [400, 'Use HTTP/1.1 without TLS on this port.'],
+  ERR_REQUEST: [400, 'Use HTTP/1.1. This port takes TLS only if the agent has --http-tls-cert.'],
+  ERR_TLS_REQUIRED: [
+    400,
+    'For the commands, give --http https://HOST:PORT, and --ca-file if the authority is your own.',
+  ],
   ERR_UNAUTHORIZED: [
     401,
     'Send "Authorization: Bearer TOKEN"; for the commands set HEARSAY_TOKEN.',

@@ -48,7 +48,8 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
     if (narratesEvents) {
       const { bound, local } = agent.list
       const gossip = addressText(bound.host, bound.port)
-      log.info(`${local.name} is ready: gossip at ${gossip}, HTTP API at http://${agent.http}`)
+      const url = `${configuration.httpTls === undefined ? 'http' : 'https'}://${agent.http}`
+      log.info(`${local.name} is ready: gossip at ${gossip}, HTTP API at ${url}`)
     }
     if (configuration.storeMode === 'read-only') log.info(readOnlyNotice)
     const ended = AbortSignal.any([interrupted, asked.signal])

@@ -16,11 +16,12 @@ export async function started(flags, environment = {}) {
     return (await running).stderr
   }
   onTestFinished(stop)
-  const { gossip, http } = await eventually(() => JSON.parse(io.stdout.lines[0]))
+  const ready = await eventually(() => JSON.parse(io.stdout.lines[0]))
+  const { gossip, http } = ready
   const get = async (path) => await (await fetch(`http://${http}${path}`)).json()
   const command = (...words) => run([...words, '--http', http])
   const put = (key) => fetch(`http://${http}/v1/kv/${key}`, { method: 'PUT', body: '42' })
   const reaches = (state) =>
     eventually(async () => expect(await get('/readyz')).toMatchObject(state))
-  return { command, get, gossip, http, put, reaches, stop }
+  return { command, get, gossip, http, put, reaches, ready, stop }
 }

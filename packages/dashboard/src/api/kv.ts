@@ -96,7 +96,7 @@ async function keyValueOf(response: Response): Promise<KeyValue> {
   const { headers } = response
   return {
     bytes: new Uint8Array(await response.arrayBuffer()),
-    version: headers.get('etag')?.replace(/^(W\/)?"|"$/g, '') ?? '',
+    version: headers.get('etag')?.replace(/^(W\/)?"|(-gzip|-br)?"$/g, '') ?? '',
     origin: decodeURIComponent(headers.get('hearsay-origin') ?? ''),
     modifiedAt: headers.get('hearsay-modified-at') ?? undefined,
     expiresAt: headers.get('hearsay-expires-at') ?? undefined,

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { bytesJson } from '../../contract/bytes-json.ts'
+import { versionOfTag } from '../../contract/entity-tag.ts'
 import { printable } from '../../output/printable.ts'
 import { allowIncomplete, keyOperand, keyPath } from '../client/kv-key.ts'
 import { clientCommand } from './command.ts'
@@ -27,7 +28,7 @@ export const kvGet = clientCommand({
 function aboutValue(headers: IncomingHttpHeaders) {
   const text = (name: string) => String(headers[name] ?? '')
   return {
-    version: text('etag').replace(/^"|"$/g, ''),
+    version: versionOfTag(text('etag')),
     origin: decodeURIComponent(text('hearsay-origin')),
     modifiedAt: text('hearsay-modified-at'),
     ...('hearsay-expires-at' in headers && { expiresAt: text('hearsay-expires-at') }),

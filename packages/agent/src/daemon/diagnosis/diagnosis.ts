@@ -97,7 +97,7 @@ export class Diagnosis implements Disposable {
    * answering. A member is removed when it leaves, or when `snapshot` finds that this agent no longer
    * knows it.
    */
-  private readonly processes = new Map<string, Pick<MemberInfo, 'http' | 'launch'>>()
+  private readonly processes = new Map<string, Pick<MemberInfo, 'http' | 'tls' | 'launch'>>()
   private readonly timer: NodeJS.Timeout
   private isCutOff = false
   private silentChecks = 0
@@ -303,7 +303,7 @@ export class Diagnosis implements Disposable {
       report: { ...report, overloadMs, sees: [...report.sees, ...suspects] },
       clock: { aheadMs: 0, errorMs: 0 },
     }
-    this.processes.set(self, { http: report.http, launch: report.runs })
+    this.processes.set(self, { http: report.http, tls: report.tls, launch: report.runs })
     const all = [[self, own] as const, ...received]
     return {
       now,
@@ -352,9 +352,9 @@ export class Diagnosis implements Disposable {
    * have seen a failed member more recently.
    */
   private learn(name: string, report: Report): void {
-    const { http, lost, runs, sees } = report
+    const { http, lost, runs, sees, tls } = report
     this.parts.problems?.absentMembers.learnFrom(report)
-    this.processes.set(name, { http, launch: runs })
+    this.processes.set(name, { http, tls, launch: runs })
     const now = Date.now()
     for (const member of lost) {
       const seen = sees.find((each) => each.name === member.name && each.state === 'failed')

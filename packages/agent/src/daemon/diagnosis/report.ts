@@ -57,6 +57,7 @@ export const reportSchema = z.object({
   uptimeMs: age.optional(),
   problems: z.array(problemSchema).max(maxProblems).optional().catch(undefined),
   http: z.string().max(256).optional(),
+  tls: z.boolean().optional(),
   runs: launchSchema.optional().catch(undefined),
   sees: z
     .array(

@@ -27,6 +27,7 @@ export interface ReporterParts {
   readonly isDataGone: () => boolean
   readonly copyOf?: () => string | undefined
   readonly http: () => string | undefined
+  readonly hasTls?: boolean
   readonly goExampleWriters?: Pick<GoExampleWriters, 'names'>
 }
 
@@ -97,6 +98,7 @@ export class Reporter implements Disposable {
       uptimeMs: performance.now() - this.startedAt,
       problems: this.parts.problems?.report(),
       ...(http() !== undefined && { http: http() }),
+      ...(this.parts.hasTls === true && { tls: true }),
       runs: this.launch,
       roundTrips:
         others.length < maxRoundTrips

@@ -15,6 +15,8 @@ export interface MemberInfo {
   readonly linkPort?: number | undefined
   readonly tags?: readonly string[] | undefined
   readonly http?: string | undefined
+  /** Whether the HTTP API uses TLS. */
+  readonly tls?: boolean | undefined
   readonly launch?: Launch | undefined
   /** How long this agent has seen the member in its current state. */
   readonly sinceMs: number

@@ -55,6 +55,16 @@ export function accessHeaders(
   return exchange.token === 'read' ? { ...headers, 'hearsay-access': 'read' } : headers
 }
 
+/**
+ * Refuses plain HTTP at a port with TLS. Health checks are exempt, because they carry no secret,
+ * and the probes of Docker, Kubernetes and load balancers then need no change.
+ */
+export function refusePlainHttp(exchange: HttpExchange): void {
+  if (exchange.isEncrypted || isHealthCheck(exchange)) return
+  const text = 'This agent serves its API over TLS, so its URL begins with https://, not http://.'
+  throw new HttpProblem('ERR_TLS_REQUIRED', text, { headers: { connection: 'close' } })
+}
+
 export function isHealthCheck({ method, path }: RequestHead): boolean {
   return (path === '/healthz' || path === '/readyz') && (method === 'GET' || method === 'HEAD')
 }

@@ -6,7 +6,9 @@ import { printable } from '../../output/printable.ts'
 import { version } from '../../version.ts'
 import type { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { addHistogram, type Durations } from './durations.ts'
 import { addProcessMetrics } from './process-metrics.ts'
+import { RequestCounts } from './request-counts.ts'
 
 type Stats = ReturnType<AgentMemberlist['stats']>
 
@@ -61,6 +63,10 @@ const ofStore: Rows<KvStats> = {
     (stats) => stats.origins,
   ],
   hearsay_kv_writes_total: ['Writes and deletes of this member', (stats) => stats.writes],
+  hearsay_kv_conflicts_total: [
+    'Writes and deletes that were refused because their condition did not hold',
+    (stats) => stats.writesRefused['ERR_KV_CONDITION'] ?? 0,
+  ],
   hearsay_kv_replicated_total: ['Entries from other members', (stats) => stats.replicated],
   hearsay_kv_superseded_total: ['Entries that were known or older', (stats) => stats.superseded],
   hearsay_kv_expired_total: ['Keys that expired', (stats) => stats.expired],
@@ -114,8 +120,10 @@ type Samples = readonly (readonly [labels: Readonly<Record<string, string>>, val
  */
 export class Metrics {
   private readonly registry = new Registry()
+  private readonly requests = new Map<string, RequestCounts>()
 
-  constructor(agent: MetricSources, verdicts: Verdicts) {
+  /** @param diskSyncs is undefined if the agent has no data directory */
+  constructor(agent: MetricSources, verdicts: Verdicts, diskSyncs?: Durations) {
     const { failures, store } = agent
     for (const [name, [help, value]] of Object.entries(ofMember)) {
       this.add(name, help, [], () => [[{}, value(agent.stats())]])
@@ -162,7 +170,17 @@ export class Metrics {
       }),
     )
     this.add('hearsay_build_info', 'Always 1', ['version'], () => [[{ version }, 1]])
+    this.addRequests()
+    const syncs = 'Time until a batch of changes was synced to disk'
+    addHistogram(this.registry, 'hearsay_kv_sync_duration_seconds', syncs, () =>
+      diskSyncs === undefined ? [] : [[{}, diskSyncs]],
+    )
     addProcessMetrics(this.registry)
+  }
+
+  /** @param route the label of these counts, which must come from a fixed list */
+  requestsOf(route: string): RequestCounts {
+    return this.requests.getOrInsertComputed(route, () => new RequestCounts())
   }
 
   get contentType(): string {
@@ -171,6 +189,19 @@ export class Metrics {
 
   text(): Promise<string> {
     return this.registry.metrics()
+  }
+
+  private addRequests(): void {
+    const used = () => [...this.requests].filter(([, { byStatus }]) => byStatus.size > 0)
+    this.add('hearsay_http_requests_total', 'Answered HTTP requests', ['route', 'status'], () =>
+      used().flatMap(([route, { byStatus }]) =>
+        Array.from(byStatus, ([status, count]) => [{ route, status: `${status}` }, count] as const),
+      ),
+    )
+    const help = 'Time from the headers of a request to the start of its response'
+    addHistogram(this.registry, 'hearsay_http_request_duration_seconds', help, () =>
+      used().map(([route, { durations }]) => [{ route }, durations]),
+    )
   }
 
   /**

@@ -1,18 +1,12 @@
-import { constants, createPrivateKey, X509Certificate } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import { buffer } from 'node:stream/consumers'
+import { constants, X509Certificate } from 'node:crypto'
 import {
   createSecureContext,
   type SecureContext,
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls'
-import { withoutSecrets } from '../../arguments/secrets.ts'
-import { encodingOf } from '../../encoding.ts'
-import { MemberlistError } from '../../errors.ts'
 import { systemCode } from '../errors.ts'
-
-const MAX_PEM_MIB = 1
+import { certificateError, loadKeyPair, readPem } from './key-pair.ts'
 
 /** Mutual TLS from PEM files. The files are read again every five seconds. */
 export interface TlsOptions {
@@ -46,18 +40,8 @@ export async function loadCredentials(
   { certFile, keyFile, caFile }: TlsOptions,
   current?: Credentials,
 ): Promise<Credentials> {
-  const [cert, leaf] = await readPem('certificate', certFile, (pem) => new X509Certificate(pem))
-  const [key, privateKey] = await readPem('key', keyFile, createPrivateKey)
+  const { cert, key, expiresAt } = await loadKeyPair({ certFile, keyFile })
   const [ca] = await readPem('CA certificate', caFile, (pem) => new X509Certificate(pem))
-  const refusal = (reason: string): MemberlistError =>
-    new MemberlistError('ERR_CONFIG', `The TLS certificate ${certFile} ${reason}.`, {
-      data: { file: certFile },
-    })
-  const expiresAt = Date.parse(leaf.validTo)
-  if (expiresAt < Date.now()) throw refusal(`expired on ${leaf.validTo}`)
-  if (Date.parse(leaf.validFrom) > Date.now())
-    throw refusal(`is not valid before ${leaf.validFrom}`)
-  if (!leaf.checkPrivateKey(privateKey)) throw refusal(`does not belong to the key ${keyFile}`)
   if (current?.options.cert === cert && current.options.ca === ca) return current
   // Turn off resumption and renegotiation, which would skip the check of the peer's certificate.
   const options = {
@@ -69,7 +53,7 @@ export async function loadCredentials(
   try {
     return { options, context: createSecureContext(options), expiresAt }
   } catch (error) {
-    throw refusal(`cannot be used: ${systemCode(error)}`)
+    throw certificateError(certFile, `cannot be used: ${systemCode(error)}`)
   }
 }
 
@@ -79,50 +63,6 @@ export async function loadCredentials(
  */
 export async function checkTlsFiles(files: TlsOptions): Promise<void> {
   await loadCredentials(files)
-}
-
-async function readPem<Parsed>(
-  what: string,
-  file: string,
-  parse: (pem: string) => Parsed,
-): Promise<[string, Parsed]> {
-  // Passing the PEM content instead of a path is an easy mistake, and the error must not print a
-  // key.
-  if (typeof file !== 'string' || file.includes('-----BEGIN')) {
-    throw new MemberlistError(
-      'ERR_CONFIG',
-      `The TLS ${what} must be given as the path of a PEM file.`,
-    )
-  }
-  const path = withoutSecrets(file)
-  const refusal = (reason: string, cause?: unknown): MemberlistError =>
-    new MemberlistError('ERR_CONFIG', `The TLS ${what} ${path} ${reason}.`, {
-      data: { file: path },
-      cause: path === file ? cause : undefined,
-    })
-  try {
-    const pem = await readText(file)
-    if (pem !== undefined) return [pem, parse(pem)]
-  } catch (cause) {
-    if (cause instanceof MemberlistError) throw cause
-    throw refusal(`cannot be read as a PEM file: ${systemCode(cause)}`, cause)
-  }
-  throw refusal(`is larger than the limit of ${MAX_PEM_MIB} MiB`)
-}
-
-/**
- * Reads a PEM file, or returns undefined if it is too large. Latin-1 files work too, because only
- * the ASCII blocks matter.
- */
-async function readText(file: string): Promise<string | undefined> {
-  const maxBytes = MAX_PEM_MIB * 2 ** 20
-  const bytes = await buffer(createReadStream(file, { end: maxBytes }))
-  if (bytes.length > maxBytes) return undefined
-  // Remove all byte order marks. Concatenated files may have several, and OpenSSL skips a PEM block
-  // that follows such a mark.
-  return new TextDecoder(encodingOf(bytes, `The TLS file ${withoutSecrets(file)}`))
-    .decode(bytes)
-    .replaceAll('\uFEFF', '')
 }
 
 /**

@@ -27,6 +27,7 @@ export class HttpExchange implements RequestHead {
   pipeline: Pipeline | undefined
   /** Which of the agent's tokens the request has. The guard sets this. */
   token: TokenKind | undefined
+  readonly arrivedAt = performance.now()
   private aborter: AbortController | undefined
 
   constructor(incoming: IncomingMessage, outgoing: ServerResponse) {
@@ -42,6 +43,10 @@ export class HttpExchange implements RequestHead {
   /** The IP address of the client, or of its proxy. */
   get address(): string {
     return this.incoming.socket.remoteAddress ?? 'an unknown address'
+  }
+
+  get isEncrypted(): boolean {
+    return (this.incoming.socket as { readonly encrypted?: boolean }).encrypted === true
   }
 
   header(name: string): string | undefined {

@@ -1,10 +1,12 @@
 import { createServer, type RequestListener, type Server } from 'node:http'
+import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Endpoint } from '@hearsay/memberlist'
 import { listen, systemClock } from '@hearsay/memberlist/internal'
 import { beginDelay, Servers } from 'hearsay/internal'
 import { httpLimits } from '../../../contract/limits.ts'
 import { Connections } from './connections.ts'
+import type { TlsGate } from './tls-gate.ts'
 import { answerUnreadable } from './unreadable.ts'
 import { EncodedConnection } from './utf8-url.ts'
 
@@ -16,16 +18,20 @@ const defaultBounds: Readonly<Record<Bound, number>> = { ...httpLimits, checkInt
 export class HttpServer implements AsyncDisposable {
   readonly bound: Endpoint
   private readonly server: Server
+  private readonly tls: TlsGate | undefined
 
-  private constructor(server: Server, bound: Endpoint) {
+  private constructor(server: Server, bound: Endpoint, tls: TlsGate | undefined) {
+    this.tls = tls
     this.server = server
     this.bound = bound
   }
 
+  /** @param tls adds TLS. The server disposes of it when it closes */
   static async listen(
     at: Endpoint,
     answer: RequestListener,
     given: Partial<typeof defaultBounds> = {},
+    tls?: TlsGate,
   ): Promise<HttpServer> {
     const bounds = { ...defaultBounds, ...given }
     const server = createServer({
@@ -47,6 +53,7 @@ export class HttpServer implements AsyncDisposable {
     const port = await listen(server, at.host, at.port, bounds.connections)
     const connections = new Connections(bounds.connections)
     server.on('connection', (socket) => connections.opened(socket))
+    if (tls !== undefined) putInFront(tls, server, connections, bounds.headersMs)
     server.on('clientError', parseErrorListener(server, connections))
     server.on('request', (incoming, outgoing) => {
       if (incoming.socket instanceof EncodedConnection) {
@@ -58,7 +65,7 @@ export class HttpServer implements AsyncDisposable {
       connections.began(incoming.socket, outgoing)
       answer(incoming, outgoing)
     })
-    return new HttpServer(server, { host: at.host, port })
+    return new HttpServer(server, { host: at.host, port }, tls)
   }
 
   /**
@@ -77,11 +84,30 @@ export class HttpServer implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()))
+    this.tls?.[Symbol.dispose]()
     this.server.closeIdleConnections()
     const cut = setTimeout(() => this.server.closeAllConnections(), 500)
     await closed
     clearTimeout(cut)
   }
+}
+
+/** Makes each new connection pass the gate before the server's own listeners get it. */
+function putInFront(tls: TlsGate, server: Server, connections: Connections, timeoutMs: number) {
+  const listeners = server.listeners('connection') as ((connection: Duplex) => void)[]
+  const serve = (connection: Duplex): void => {
+    for (const listener of listeners) listener.call(server, connection)
+  }
+  server.removeAllListeners('connection').on('connection', (socket: Duplex) => {
+    // An `EncodedConnection` wraps a socket that has passed the gate already.
+    if (!(socket instanceof Socket)) return serve(socket)
+    // A connection counts towards the limit during its handshake too.
+    connections.opened(socket)
+    tls.accept(socket, timeoutMs, (connection) => {
+      connections.forget(socket)
+      serve(connection)
+    })
+  })
 }
 
 /**

@@ -65,6 +65,10 @@ export class EncodedConnection extends Duplex {
     return this.socket.remoteAddress
   }
 
+  get encrypted(): boolean {
+    return 'encrypted' in this.socket
+  }
+
   override _read(): void {
     this.socket.resume()
   }
