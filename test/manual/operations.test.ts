@@ -39,6 +39,8 @@ function storeWarnings(): string[] {
 
 /** Names of metrics as `/metrics` has them. */
 let exposed: ReadonlySet<string> = new Set()
+/** The series of histograms, whose names have a suffix. */
+let ofHistograms: readonly string[] = []
 beforeAll(async () => {
   const list = new FakeMemberlist()
   const stats = () => list.stats()
@@ -46,6 +48,9 @@ beforeAll(async () => {
   const metrics = new Metrics(agent, async () => [])
   const text = await metrics.text()
   exposed = new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name))
+  ofHistograms = [...text.matchAll(/^# TYPE (\S+) histogram/gm)].flatMap(([, name]) =>
+    ['bucket', 'sum', 'count'].map((suffix) => `${name}_${suffix}`),
+  )
 })
 
 const metricsIn = (text: string): string[] => [
@@ -108,7 +113,9 @@ describe('deploy/', () => {
   })
 
   it("gives Prometheus only the agents' metrics token", () => {
-    const key = /HEARSAY_METRICS_TOKEN.+?key: (\S+)/s.exec(read('deploy/kubernetes/statefulset.yaml'))?.[1]
+    const key = /HEARSAY_METRICS_TOKEN.+?key: (\S+)/s.exec(
+      read('deploy/kubernetes/statefulset.yaml'),
+    )?.[1]
     expect(read('deploy/prometheus/podmonitor.yaml')).toContain(`key: ${key}\n`)
     for (const file of ['kubernetes/secret.yaml.example', '../docs/operations/agent.md']) {
       expect(read(`deploy/${file}`)).toContain(key)
@@ -128,7 +135,7 @@ describe('deploy/', () => {
     needs('/proc')
     const used = metricsIn(queries.join('\n'))
     expect(used.length).toBeGreaterThan(40)
-    expect(used.filter((name) => !exposed.has(name))).toEqual([])
+    expect(used.filter((name) => !exposed.has(name) && !ofHistograms.includes(name))).toEqual([])
   })
 
   it('has a dashboard whose panels have unique ids and do not overlap', () => {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { encodeMessage } from '../../../serf/src/wire/messages.ts'
 import type { AgentEvent } from '../../src/contract/schemas.ts'
 import { Agent } from '../../src/daemon/agent.ts'
 import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
@@ -212,4 +213,21 @@ describe('An agent', () => {
       expect.stringContaining('Encrypted with a key that we do not have.  (code=no-key)'),
     ])
   })
+})
+
+test("An agent without --serf emits no event for Serf's queries about gossip keys", () => {
+  const { agent, list, told } = agentOf()
+  agent.announceReady('a', 'b')
+  const source = { host: '127.0.0.1', port: 1, name: 'bob' }
+  const query = { type: 'query', time: 1, id: 1, payload: new Uint8Array(16), source, filters: [] }
+  const flags = { ack: false, broadcast: true, relayFactor: 0, timeoutMs: 1 }
+  const [secret, other] = ['_serf_install-key', 'load'].map((name) =>
+    Buffer.from(encodeMessage({ ...query, ...flags, name })),
+  )
+  for (const bytes of [secret, other, Buffer.from('_serf_')]) {
+    list.tell({ type: 'message', bytes, via: 'packet', host: '127.0.0.1', port: 1 })
+  }
+  const messages = JSON.stringify(told().filter(({ event }) => event === 'message'))
+  expect(messages).not.toContain(secret.toString('base64'))
+  expect(told().filter(({ event }) => event === 'message')).toHaveLength(2)
 })

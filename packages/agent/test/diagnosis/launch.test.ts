@@ -33,3 +33,11 @@ test('a namespace reported by another member must be a plain word, because it is
   const launch = { by: 'kubernetes', name: 'web-1', namespace: 'a; b', pid: 1 }
   expect(launchSchema.safeParse(launch).success).toBe(false)
 })
+
+test('a suggested command uses https:// for an agent that reports TLS', () => {
+  const launch = { by: 'container', name: 'web-1', pid: 1 }
+  const info = { host: '10.0.0.4', port: 7946, http: '10.0.0.4:4002', tls: true, launch }
+  expect(steps.alone('web-1', info)[0].command).toBe(
+    'docker exec web-1 hearsay doctor --http https://10.0.0.4:4002',
+  )
+})

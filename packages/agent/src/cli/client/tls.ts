@@ -35,7 +35,7 @@ export function certificateFailure(
   }
   if (code === 'CERT_NOT_YET_VALID')
     return failure('is not valid yet', "Check this machine's clock.")
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+  if (code.endsWith('_ALTNAME_INVALID')) {
     return failure(`is not for ${hostname}`, 'Give --http one of the names in the certificate.')
   }
   if (!/^UNABLE_TO_|SELF_SIGNED|^CERT_SIGNATURE/.test(code)) return undefined

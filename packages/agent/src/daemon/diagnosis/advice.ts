@@ -8,8 +8,8 @@ import type { MemberInfo } from './snapshot.ts'
 type Step = VerdictJson['steps'][number]
 type Place = Pick<MemberInfo, 'host' | 'http' | 'tls' | 'launch'>
 
-function httpFlag({ http = '', tls }: Place): string {
-  return `--http ${shellQuote(tls === true ? `https://${http}` : http)}`
+function quotedApi({ http = '', tls }: Place): string {
+  return shellQuote(tls === true ? `https://${http}` : http)
 }
 
 /** Quotes the last argument of a command, and keeps the command from reading it as an option. */
@@ -52,7 +52,7 @@ function top(place: Place, flags: string): string | undefined {
  * would only ask this agent again.
  */
 function doctorAt(info: MemberInfo): string | undefined {
-  if (info.http) return besideProcess(info, `hearsay doctor ${httpFlag(info)}`)
+  if (info.http) return besideProcess(info, `hearsay doctor --http ${quotedApi(info)}`)
   return isLoopback(info.host) ? undefined : besideProcess(info, 'hearsay doctor')
 }
 
@@ -207,7 +207,7 @@ export const steps = {
       : [
           step(
             'If that member has this key, let it encrypt with it.',
-            besideProcess(place, `hearsay keys use ${readableId} ${httpFlag(place)}`),
+            besideProcess(place, `hearsay keys use ${readableId} --http ${quotedApi(place)}`),
           ),
         ]),
     step(
@@ -230,7 +230,7 @@ export const steps = {
     step(
       'Give that key to each member that lacks it: with `hearsay keys add` for an agent, and in HEARSAY_KEY for any other process.',
       place.http
-        ? `${besideProcess(place, `hearsay keys add - ${httpFlag(place)}`, true)} < KEY_FILE`
+        ? `${besideProcess(place, `hearsay keys add - --http ${quotedApi(place)}`, true)} < KEY_FILE`
         : undefined,
     ),
     step(
