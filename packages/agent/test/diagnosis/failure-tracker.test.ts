@@ -101,6 +101,28 @@ describe('A failed member', () => {
   })
 })
 
+describe('A member that restarts at its address under a new name', () => {
+  const steps = { verdict: (tell) => tell('fail', 'b'), join: (tell) => tell('join', 'new', 8_000) }
+
+  test.each([
+    ['verdict', 'join'],
+    ['join', 'verdict'],
+  ])('is forgotten if the %s comes before the %s', async (...order) => {
+    const { failed, forgotten, list, tell } = trackerOf('b')
+    // The agent's other listeners count failures too, and rely on `fail` before the forgetting.
+    list.on('event', ({ type }) => type === 'fail' && forgotten.push('fail'))
+    for (const step of order) steps[step](tell)
+    await Promise.resolve()
+    expect([failed(), forgotten]).toEqual([[], ['fail', 'b']])
+  })
+
+  test('is not counted by an agent that starts after both', () => {
+    const list = new FakeMemberlist([{ ...at('b', 0), state: 'failed' }, at('new', 0)])
+    using failures = new FailureTracker({ list, forgetAfterMs: Infinity, onForgotten: () => {} })
+    expect(failures.failed).toEqual([])
+  })
+})
+
 describe('A failed member that an operator has dismissed', () => {
   test('is hidden even though the gossip layer still knows it, and reappears if it rejoins and fails again', () => {
     const { answer, clock, failed, failures, tell } = trackerOf('b')

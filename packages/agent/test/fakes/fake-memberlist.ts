@@ -21,7 +21,8 @@ export function memberOf(name: string, more: Partial<Member> = {}): Member {
   return {
     name,
     host: '127.0.0.1',
-    port: 7_946,
+    // At the address of a live member, a failed one would count as restarted under that name.
+    port: more.state === 'failed' && more.host === undefined ? 7_947 : 7_946,
     state: 'alive',
     incarnation: 1,
     meta: new Uint8Array(0),

@@ -70,7 +70,8 @@ export class FailureTracker implements Disposable {
   constructor(options: FailureTrackerOptions) {
     this.options = options
     for (const member of options.list.allMembers) {
-      if (member.state === 'failed') this.add(member, member.since, undefined)
+      if (member.state === 'failed' && !this.isReplaced(member))
+        this.add(member, member.since, undefined)
     }
     options.list.on('event', (event) => this.onEvent(event))
     subscribe(channels.probe.name, this.probed)
@@ -159,13 +160,14 @@ export class FailureTracker implements Disposable {
         const at = this.heard.get(name)
         const seen = at === undefined ? undefined : { by: this.options.list.local.name, at }
         this.add(event.member, since, seen)
+        // A successor may have joined before this verdict. The other listeners must get `fail`
+        // first, or they would count the member again after it was forgotten.
+        if (this.isReplaced(event.member)) queueMicrotask(() => this.forgetReplaced())
         return
       }
       case 'join':
-        for (const { member } of this.failures.values()) {
-          if (member.name !== event.member.name && this.isReplaced(member)) this.forget(member.name)
-        }
         this.failures.delete(event.member.name)
+        this.forgetReplaced()
         return
       case 'alive':
       case 'leave':
@@ -207,11 +209,17 @@ export class FailureTracker implements Disposable {
     return true
   }
 
+  private forgetReplaced(): void {
+    for (const { member } of this.failures.values()) {
+      if (this.isReplaced(member)) this.forget(member.name)
+    }
+  }
+
   /**
    * Whether another member now has this member's address, which usually means a restart under a new
    * name.
    */
-  private isReplaced({ name, host, port }: MemberJson): boolean {
+  private isReplaced({ name, host, port }: Member | MemberJson): boolean {
     return this.options.list.members.some(
       (other) => other.name !== name && other.host === host && other.port === port,
     )
