@@ -1,7 +1,9 @@
 // @module-tag slow
 
 import { execFile, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { openSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { openNativeStore } from '@hearsay/kv'
@@ -21,6 +23,20 @@ describe('A command', () => {
     })
     expect(stderr).toMatch(/^hearsay: The output could not be written: ENOSPC/)
     expect(status).toBe(1)
+  })
+
+  test('says that the outcome is unknown if a signal ends its wait for a write', async () => {
+    needs('signals')
+    const server = createServer(() => child.kill('SIGTERM')).listen(0, '127.0.0.1')
+    onTestFinished(() => void server.close())
+    await once(server, 'listening')
+    const words = ['kv', 'put', 'a', 'b', '--http', `127.0.0.1:${server.address().port}`]
+    const running = promisify(execFile)(process.execPath, [main, ...words])
+    const { child } = running
+    await expect(running).rejects.toMatchObject({
+      code: 143,
+      stderr: expect.stringContaining('may have taken effect'),
+    })
   })
 })
 

@@ -3,6 +3,7 @@ import type { DismissedJson } from '../../contract/schemas.ts'
 import { CommandFailure, exitCodes, reasonOf } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
 import { namePath } from '../client/api-client.ts'
+import { UnknownOutcome } from '../client/outcome.ts'
 import { clusterCommand } from './cluster-command.ts'
 
 export const forget = clusterCommand({
@@ -41,8 +42,9 @@ export const forget = clusterCommand({
       )
     }
     if (failures.length === 0) return exitCodes.done
-    const [first] = failures
-    const others = [...new Set(failures.map(reasonOf))].slice(1).join(' ')
+    // The error code must not say that nothing was sent while another outcome is unknown.
+    const first = failures.find((each) => each instanceof UnknownOutcome) ?? failures[0]
+    const others = [...new Set([first, ...failures].map(reasonOf))].slice(1).join(' ')
     throw first instanceof CommandFailure && others !== '' ? first.withOutcome(others) : first
   },
 })
