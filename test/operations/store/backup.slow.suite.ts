@@ -55,7 +55,7 @@ async function follow(heading, cwd, hosts = {}) {
   }
 }
 
-it('the commands in the manual can back up a store, undo a deletion, inspect a backup and move the keys to a new cluster', async () => {
+it('the commands in the manual can back up a store, roll it back, inspect a backup and move the keys to a new cluster', async () => {
   const [folder, key] = [temporaryFolder(), newKey()]
   const a = await startAgent(['--label', 'production', '--http', '127.0.0.1:4001'], key)
   const flags = ['--label', 'production', '--join', a.gossip, '--data-dir', join(folder, 'backup')]
@@ -71,7 +71,9 @@ it('the commands in the manual can back up a store, undo a deletion, inspect a b
   expect(readFileSync(join(folder, 'found.ndjson'), 'utf8')).toContain('config/a')
   expect([await get(a, 'config/a'), (await statsOf(a)).peers]).toEqual([undefined, 0])
 
-  await follow('Undo a deletion', folder)
+  await put(a, 'config/added', 'new')
+  await follow('Roll back', folder)
+  expect(await get(a, 'config/added')).toBeUndefined()
   expect([await get(a, 'config/a'), await get(a, 'user')]).toEqual(['old', 'new'])
 
   const next = await startAgent(['--label', 'next'], newKey())

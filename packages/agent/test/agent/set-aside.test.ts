@@ -39,6 +39,16 @@ function setAside() {
 }
 
 describe('Keys that the store drops', () => {
+  test('are saved in a file that is marked as incomplete, so that no import prunes by it', async () => {
+    const { drop, path } = setAside()
+    drop('a')
+    const coverages = []
+    await Array.fromAsync(
+      entryLines(createReadStream(path()), false, (each) => coverages.push(each)),
+    )
+    expect(coverages).toEqual([{ prefix: '', complete: false }])
+  })
+
   test('are appended to a single file, which can be imported after each append', async () => {
     const { drop, logged, read } = setAside()
     drop('ä')

@@ -33,8 +33,9 @@ const contents = ({ store }) =>
     ])
 
 function exportOf(...entries) {
+  const coverage = { prefix: '', complete: true }
   const full = entries.map((entry) => ({ value: Buffer.from('value'), ...entry }))
-  return [headerLine(), partOf(full).lines, lastLine(full.length)].join('')
+  return [headerLine(), partOf(full).lines, lastLine(full.length, coverage)].join('')
 }
 
 /** Records the calls on their way to an agent. */
@@ -167,7 +168,7 @@ test('Import reports a backup as truncated, no matter at which byte it was cut o
 })
 
 test.each([
-  ['is truncated after 40 keys', (text) => text.replace('{"keys":40}', '')],
+  ['is truncated after 40 keys', (text) => text.replace(/\{"keys":40.*/, '')],
   ['is damaged or edited after 39 keys', (text) => text.replace('"k39"', '"k93"')],
   ['has 39 keys, but 40 were exported', (text) => text.replace(/.*"k39".*\n/, '')],
   ['goes on after the end of the export', (text) => text + text],
@@ -287,6 +288,8 @@ test('Import reads a UTF-16 file from PowerShell, and skips expired keys', async
     keys: 1,
     bytes: 5,
     expired: 1,
+    members: [],
+    down: [],
   })
   expect(store.list().entries.map(({ key }) => key)).toEqual(['old', '中'])
 })
@@ -321,7 +324,9 @@ test('Export refuses to overwrite a backup without --allow-incomplete if the age
   expect(await ask(['kv', 'export'])).toMatchObject({ exitCode: 1, stdout: '' })
   const { stderr } = await ask(['kv', 'export', source.file, '--allow-incomplete'])
   expect(stderr).toContain('may lack keys')
-  expect(readFileSync(source.file, 'utf8')).toBe(exportOf())
+  expect(readFileSync(source.file, 'utf8')).toBe(
+    headerLine() + lastLine(0, { prefix: '', complete: false }),
+  )
 })
 
 test('An export to a terminal prints nothing but the data', async () => {

@@ -8,7 +8,6 @@ const limit: File = () => import('./limit.ts')
 const map: File = () => import('./map.ts')
 const kvRead: File = () => import('./kv-read.ts')
 const kvWrite: File = () => import('./kv-write.ts')
-const kvBackup: File = () => import('./kv-backup.ts')
 const messages: File = () => import('./messages.ts')
 const membership: File = () => import('./membership.ts')
 const keys: File = () => import('./keys.ts')
@@ -50,8 +49,8 @@ const sections: Readonly<Record<string, Section>> = {
       'make the keys under a prefix equal to a JSON file',
       () => import('./kv-apply.ts'),
     ],
-    'kv export': ['save all keys to a file', kvBackup],
-    'kv import': ['write the keys of an exported file', kvBackup],
+    'kv export': ['save all keys to a file', () => import('./kv-export.ts')],
+    'kv import': ['write the keys of an exported file', () => import('./kv-import.ts')],
   },
   'Inspect an application:': {
     locks: ['list locks, with their holders and waiting calls', work],

@@ -1,22 +1,23 @@
+import { Readable } from 'node:stream'
 import { decodeText, readInputFile } from '@hearsay/input'
 import { single, toggle } from '../../configuration/flag.ts'
 import { pathOperand } from '../../configuration/path.ts'
+import { entryLine } from '../../contract/export-format.ts'
 import { CommandFailure, exitCodes, usageFailure } from '../../failure.ts'
-import { namesText } from '../../output/names-text.ts'
 import { printable } from '../../output/printable.ts'
-import { withProgress } from '../../output/progress.ts'
+import { type Differences, fingerprint, isQuoted } from '../apply/changes.ts'
 import {
-  change,
-  compare,
-  type Differences,
-  isQuoted,
-  type Settings,
-  verify,
-} from '../apply/changes.ts'
+  checkSeparator,
+  dryRunFlag,
+  type Goal,
+  reconcile,
+  resultLines,
+} from '../apply/reconcile.ts'
 import { settingsOf } from '../apply/settings-file.ts'
-import { catchUp, confirm } from '../apply/sync.ts'
 import { clientCommand } from './command.ts'
 import { readText } from './input.ts'
+
+type Settings = ReadonlyMap<string, Buffer>
 
 const maxFileBytes = 64 * 1_048_576
 
@@ -31,7 +32,7 @@ export const kvApply = clientCommand({
       (text) => text,
     ),
     prune: toggle('also delete the keys under the prefix that are not in the file'),
-    dryRun: toggle('print what would change, and change nothing'),
+    dryRun: dryRunFlag,
   },
   examples: [
     ['hearsay kv apply settings.json --prefix config/', 'add and change keys under config/'],
@@ -51,61 +52,33 @@ export const kvApply = clientCommand({
     const read = (keepsQuotes: boolean): Settings =>
       settingsOf(text, file === '-' ? 'stdin' : file, prefix, { keepsQuotes })
     const plain = read(false)
-    const { synced, settings, added, changed, extra } = await withProgress(
-      io,
-      'Comparing',
-      async () => {
-        const synced = await catchUp(client, prefix)
-        if (synced?.isMap === null) checkNoStrings(read(true))
-        const settings = synced?.isMap === true ? read(true) : plain
-        const differences = await compare(client, prefix, settings)
-        if (synced?.isMap === false && prefix.includes('/') && differences.unquoted.length > 0)
-          checkNoMap(read(true), differences)
-        return { synced, settings, ...differences }
-      },
-    ).catch((error: unknown) => {
-      throw withOutcome(error, 'Nothing was changed.')
+    const result = await reconcile({ client, io, output }, { prefix, prune, dryRun }, (synced) => {
+      if (synced === undefined) output.narrate(textWarning)
+      if (synced?.isMap === null) checkNoStrings(read(true))
+      if (synced?.isMap === true) return goalOf(read(true))
+      const check = ({ added, quoted }: Differences): void => {
+        const unquoted = quoted.filter((key) => !isQuoted(plain.get(key) ?? Buffer.alloc(0)))
+        if (synced?.isMap === false && prefix.includes('/') && unquoted.length > 0)
+          checkNoMap(read(true), added, unquoted)
+      }
+      return { ...goalOf(plain), check }
     })
-    if (synced === undefined) output.narrate(unsyncedWarning)
-    const [deleted, kept] = prune ? [extra, []] : [[], extra]
-    let { members, down } = synced ?? {}
-    if (!dryRun) {
-      // An agent that is down may hold a newer value of a key that looks unchanged here.
-      const differing = new Set([...added, ...changed])
-      const writes = down?.length
-        ? settings
-        : new Map([...settings].filter(([key]) => differing.has(key)))
-      const total = writes.size + deleted.length
-      const done = { keys: 0, bytes: 0, expired: 0 }
-      const count = () => `${done.keys} of ${total} changes`
-      await withProgress(io, 'Applying', async (progress) => {
-        progress.update(() => `Applied ${count()}`)
-        await change(client, writes, deleted, done)
-        progress.update(() => 'Waiting for the other agents')
-        if (synced !== undefined) ({ members, down } = await confirm(client, prefix))
-        await verify(client, prefix, settings, prune)
-      }).catch((error: unknown) => {
-        const outcome = `The run stopped with ${count()} confirmed by this agent. You can repeat it.`
-        // `main` does not print the abort error that a signal causes.
-        if (io.interrupted.aborted) output.narrate(outcome)
-        throw withOutcome(error, outcome)
-      })
-    }
-    const unchanged = settings.size - added.length - changed.length
-    const result = { added, changed, deleted, kept, unchanged, dryRun, members, down }
-    output.answer(result, linesOf(result))
+    output.answer(result, resultLines(result))
   },
 })
 
-const unsyncedWarning =
-  "Warning: this agent runs with --kv go-example. It cannot wait for the other agents, so the result holds only for its own keys. It stores strings as text even in an application's map."
+const textWarning =
+  "Warning: with --kv go-example, strings are stored as text even in an application's map."
 
-/** The agent says "Nothing was changed" about one request, which need not be true of the run. */
-function withOutcome(error: unknown, outcome: string): unknown {
-  if (!(error instanceof CommandFailure)) return error
-  const { exitCode, code, message, hint } = error
-  const text = message.replace(/[.;] nothing (was )?changed\./i, '.')
-  return new CommandFailure(exitCode, code, text, hint).withOutcome(outcome)
+function goalOf(settings: Settings): Goal {
+  const entries = [...settings].map(([key, value]) => ({ key, value, expiresAt: undefined }))
+  return {
+    wanted: new Map(entries.map((entry) => [entry.key, fingerprint(entry)])),
+    lines: (isDue) =>
+      Readable.from([
+        entries.flatMap((entry) => (isDue(entry.key) ? entryLine(entry).trimEnd() : [])),
+      ]),
+  }
 }
 
 /** Refuses settings that would be stored differently in a map. */
@@ -120,7 +93,7 @@ function checkNoStrings(quoted: Settings): void {
  * Protects the map of an application that is stopped, or has yet to open it. The sign of a map is that
  * the store has the file's strings only as JSON.
  */
-function checkNoMap(quoted: Settings, { added, unquoted }: Differences): void {
+function checkNoMap(quoted: Settings, added: string[], unquoted: string[]): void {
   const [absent, losing] = [new Set(added), new Set(unquoted)]
   const keys = [...quoted].flatMap(([key, value]) =>
     isQuoted(value) && !absent.has(key) ? key : [],
@@ -136,44 +109,6 @@ function checkedPrefix(prefix = ''): string {
   if (prefix === '') {
     throw usageFailure('--prefix is missing or empty.', 'Give one such as --prefix config/.')
   }
-  if (/[/:._-]$/.test(prefix)) return prefix
-  throw usageFailure(
-    `The prefix "${prefix}" does not end in a separator, so it also matches "${prefix}-dev/".`,
-    'End it with / or : or _ or - or a dot.',
-  )
-}
-
-type Result = Readonly<Record<'added' | 'changed' | 'deleted' | 'kept', readonly string[]>> & {
-  readonly unchanged: number
-  readonly dryRun: boolean
-  readonly members: readonly string[] | undefined
-  readonly down: readonly string[] | undefined
-}
-
-function linesOf({
-  added,
-  changed,
-  deleted,
-  kept,
-  unchanged,
-  dryRun,
-  members = [],
-  down = [],
-}: Result): string[] {
-  const counts = `${added.length} added, ${changed.length} changed, ${deleted.length} deleted, ${unchanged} unchanged.`
-  return [
-    ...added.map((key) => `+ ${printable(key)}`),
-    ...changed.map((key) => `~ ${printable(key)}`),
-    ...deleted.map((key) => `- ${printable(key)}`),
-    dryRun ? `Dry run: ${counts} Nothing was written.` : counts,
-    ...(kept.length > 0
-      ? [`Keys that are not in the file: ${kept.length}. --prune deletes them.`]
-      : []),
-    ...(members.length > 0 && !dryRun ? [`Confirmed by ${printable(namesText(members))}.`] : []),
-    ...(down.length > 0
-      ? [
-          `Down: ${printable(namesText(down))}. Keys that only a down agent has cannot be pruned until it is back.`,
-        ]
-      : []),
-  ]
+  checkSeparator(prefix)
+  return prefix
 }

@@ -86,6 +86,9 @@ export class SetAside {
   }
 }
 
+/** The file has only the dropped keys, so an import must not prune by it. */
+const someKeys = { prefix: '', complete: false }
+
 function append({ path, end, keys }: ExportFile, entries: readonly Entry[]): ExportFile {
   let lines = end === 0 ? headerLine() : ''
   for (const { key, value, expiresAt } of entries) {
@@ -94,7 +97,7 @@ function append({ path, end, keys }: ExportFile, entries: readonly Entry[]): Exp
   }
   // The lines are ASCII, so their length equals their size in bytes.
   const file = { path, end: end + lines.length, keys: keys + entries.length }
-  const text = lines + lastLine(file.keys)
+  const text = lines + lastLine(file.keys, someKeys)
   const descriptor = openSync(path, end === 0 ? 'wx' : constants.O_WRONLY, 0o600)
   try {
     // An import rejects a file without its closing line, so a single write replaces the old closing
@@ -104,7 +107,8 @@ function append({ path, end, keys }: ExportFile, entries: readonly Entry[]): Exp
     return file
   } catch (error) {
     // Restore the old closing line, so that the keys that were saved earlier can still be imported.
-    if (end > 0) ftruncateSync(descriptor, end + writeSync(descriptor, lastLine(keys), end))
+    if (end > 0)
+      ftruncateSync(descriptor, end + writeSync(descriptor, lastLine(keys, someKeys), end))
     throw error
   } finally {
     closeSync(descriptor)
