@@ -83,6 +83,11 @@ it.for<[string, Mutation, string]>([
     'starved',
   ],
   [
+    'does not let a peer speak for the stores that gossip has forgotten',
+    ['replica/replica.ts', 'HEALING_MS = 10_000', 'HEALING_MS = Infinity'],
+    'starved',
+  ],
+  [
     'never drops a lost store',
     ['stores/follow-members.ts', 'touch.gossipForgot(member.name)', '{}'],
     'starved',

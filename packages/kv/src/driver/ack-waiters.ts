@@ -69,9 +69,9 @@ export class AckWaiters {
     if (waiting.holders.length >= waiting.needed) waiting.settle('enough')
   }
 
-  /** Ends the wait with success, because no member is left to ask. */
-  release(write: Write): void {
-    this.waiting.get(write)?.settle('enough')
+  /** Ends the wait early, because no member is left to ask. */
+  end(write: Write, outcome: Outcome): void {
+    this.waiting.get(write)?.settle(outcome)
   }
 
   /** Resolves when no conditional write waits. */

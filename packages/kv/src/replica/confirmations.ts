@@ -173,7 +173,6 @@ export class WriteConfirmations {
     const { at, peers, settings } = this.core
     const due: PendingWrite[] = []
     for (const pending of this.open.values()) {
-      this.checkWitnesses(pending)
       if (at.now - pending.startedAt > kvLimits.askMs) this.open.delete(pending.write.digest)
       else if (pending.isStored && at.now >= pending.nextAskAt) due.push(pending)
       if (due.length >= REQUEST_BATCH_SIZE) break
@@ -194,11 +193,10 @@ export class WriteConfirmations {
     }
   }
 
-  /** A store that has lost touch cannot tell whether its witnesses have written on the same version. */
   private checkWitnesses({ witnesses, write }: PendingWrite): void {
     const { effects, touch } = this.core
-    if (witnesses?.size === 0 && touch.answer.isInTouch)
-      effects.emit({ type: 'unconfirmable', write })
+    const { isInTouch } = touch.answer
+    if (witnesses?.size === 0) effects.emit({ type: 'unconfirmable', write, isInTouch })
   }
 
   /** Whether too few of the push targets count for `acks`, while there are other peers to ask. */

@@ -69,8 +69,11 @@ export type ReplicaEvent =
   | { readonly type: 'warning'; readonly warning: KvWarning }
   /** A member that counts for `acks` has stored one of our writes, or a later write of the same key. */
   | { readonly type: 'confirmed'; readonly write: Write; readonly member: string }
-  /** No store that has answered about this conditional write can still confirm it. */
-  | { readonly type: 'unconfirmable'; readonly write: Write }
+  /**
+   * No store that has answered about this conditional write can still confirm it. If we have lost
+   * touch with them, they may write on the same version.
+   */
+  | { readonly type: 'unconfirmable'; readonly write: Write; readonly isInTouch: boolean }
   /** A member has stored the writes with these digests, or later writes of the same keys. */
   | { readonly type: 'receipt'; readonly member: string; readonly digests: readonly number[] }
   | { readonly type: 'handover'; readonly member: string; readonly isComplete: boolean }

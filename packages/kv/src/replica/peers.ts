@@ -27,7 +27,9 @@ export class ReplicaPeer {
   /** When the peer's last message arrived, or else when the peer appeared. */
   activeAt = Number.NEGATIVE_INFINITY
   isHeard = false
-  /** The peer's last answer about itself. We ask only while `Touch.isRestarting` is true. */
+  /** When the peer appeared. */
+  listedAt = Number.NEGATIVE_INFINITY
+  /** The peer's answer about itself. We ask for it, and keep it, only while we are out of touch. */
   isInTouch: boolean | undefined
   /** Whether the peer has asked for `decline` messages. */
   wantsDeclines = false

@@ -36,6 +36,11 @@ const ENDS_PER_WRITE = 4
  */
 const MIN_DEADLINE_MS = 20
 const MAX_DEADLINE_MS = 60_000
+/**
+ * When a cut heals, the lost stores return one by one. The first one speaks for the others only
+ * after this time, so that conditional writes do not resume without asking them.
+ */
+const HEALING_MS = 10_000
 
 export interface ReplicaOptions {
   readonly settings: KvSettings
@@ -152,6 +157,7 @@ export class Replica {
     const peer = new ReplicaPeer(name, this.pushes.count)
     peer.claims = claims
     peer.activeAt = at.now
+    peer.listedAt = at.now
     this.peers.add(peer)
     this.statuses.ask(peer)
     this.confirmations.peerAdded(peer)
@@ -446,12 +452,17 @@ export class Replica {
     }
   }
 
-  /** After a restart, tells `Touch` whether we have caught up with this peer. A full store never can. */
-  private resumeWith({ isCopied, isInTouch, isKnownEmpty, name, sum }: ReplicaPeer): void {
-    const { state, touch } = this
-    if (!touch.isRestarting || !(isCopied || isKnownEmpty || state.isFull)) return
-    const hasKeys = sum !== 0 || state.entries.total === 0
-    touch.caughtUp(name, isInTouch === true && hasKeys)
+  /** Tells `Touch` whether we have caught up with this peer. A full store never can. */
+  private resumeWith(peer: ReplicaPeer): void {
+    const { core, state, touch } = this
+    if (touch.answer.isInTouch) {
+      peer.isInTouch = undefined
+      return
+    }
+    if (!peer.isCopied && !peer.isKnownEmpty && !state.isFull) return
+    if (!touch.isRestarting && core.at.now - peer.listedAt < HEALING_MS) return
+    const hasKeys = peer.sum !== 0 || state.entries.total === 0
+    touch.caughtUp(peer.name, peer.isInTouch === true && hasKeys)
   }
 
   /**

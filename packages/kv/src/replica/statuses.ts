@@ -193,7 +193,7 @@ export class Statuses {
 
   private sendStatus(peer: ReplicaPeer, wantsAnswer: boolean, answerTo = 0): void {
     const { at, state, touch } = this.core
-    const base = this.comparisons.requestBase + (touch.isRestarting ? WANTS_TOUCH : 0)
+    const base = this.comparisons.requestBase + (touch.answer.isInTouch ? 0 : WANTS_TOUCH)
     this.core.send(peer.name, {
       type: 'status',
       sum: state.entries.total,

@@ -91,17 +91,17 @@ export class Touch {
     // A store that is alone may have got a peer's name or port only because it started first.
     const self = isStore ? this.self : undefined
     for (const [other, store] of this.absent) {
-      if (other === name) continue
+      // An unseen store may have newer values on its disk. A process without a store cannot bring
+      // those, and may even be that member before it has attached its store.
+      if (store.state === 'unseen' && !isStore) continue
       const isTakenByUs = other === self?.name || store.address === self?.address
-      if (store.address === address || isTakenByUs) this.remove(other)
+      if (other !== name && (store.address === address || isTakenByUs)) this.remove(other)
     }
     const known = this.stores.get(name)
     if (isStore) {
       this.hasUnsaved ||= known?.address !== address
       this.set(name, { address, isInMemory: claims.isMapInMemory === true, state: 'listed' })
-    }
-    // A restarting member can be found before it has attached its store, so we go on waiting for it.
-    else if (known?.state !== 'unseen') this.remove(name)
+    } else if (known?.state !== 'unseen') this.remove(name)
     this.review()
   }
 
@@ -134,13 +134,15 @@ export class Touch {
   }
 
   /**
-   * Reports that we have a listed store's keys.
-   * @param isInTouch whether that store is in touch, so that it speaks for the absent ones too
+   * Reports that we have a listed store's keys. If that store is in touch, it speaks for the stores
+   * that gossip does not know. A store could otherwise stay outnumbered by hosts that were replaced.
    */
   caughtUp(name: string, isInTouch: boolean): void {
     if (this.stores.get(name)?.state !== 'listed') return
-    if (isInTouch) this.forgetUnseen()
-    else if (this.awaited.delete(name)) this.review()
+    if (isInTouch) {
+      for (const other of this.absentAs('forgotten')) this.remove(other)
+      this.forgetUnseen()
+    } else if (this.awaited.delete(name)) this.review()
   }
 
   /** Returns the stores to remember on disk, or undefined if they have not changed. */

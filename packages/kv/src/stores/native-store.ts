@@ -417,7 +417,7 @@ export class NativeStore extends BaseStore implements KvStore {
     holders: readonly string[],
   ): string {
     if (witnesses !== undefined || holders.length >= acks) {
-      return `it was not confirmed within ${timeoutMs} ms, so another write on the same version may replace it. Read the key before you repeat the write.`
+      return `no other store confirmed it in time (timeout: ${timeoutMs} ms), so another write on the same version may replace it. Read the key before you repeat the write.`
     }
     const who = holders.length === 0 ? 'none' : holders.join(', ')
     const text = `got ${holders.length} of the ${acks} requested confirmations within ${timeoutMs} ms: ${who}.`
@@ -491,7 +491,7 @@ export class NativeStore extends BaseStore implements KvStore {
         this.ackWaiters.confirmed(event.write, event.member)
         return
       case 'unconfirmable':
-        this.ackWaiters.release(event.write)
+        this.ackWaiters.end(event.write, event.isInTouch ? 'enough' : 'timeout')
         return
       case 'spread':
         this.listeners.enqueue('spread', event.spread)

@@ -79,6 +79,15 @@ describe('A running store', () => {
     expect(touch.answer.missing).toEqual([])
   })
 
+  it('drops the forgotten stores, but no other, on the word of a store that is in touch', () => {
+    const touch = losing('bcde', 'bcd')
+    for (const name of 'bc') touch.gossipForgot(name)
+    touch.caughtUp('e', false)
+    expect(touch.answer.missing).toEqual(['b', 'c', 'd'])
+    touch.caughtUp('e', true)
+    expect(touch.answer).toMatchObject({ isInTouch: true, missing: ['d'] })
+  })
+
   it('keeps at most 1,024 forgotten stores', () => {
     const names = Array.from({ length: 1_030 }, (_, index) => `n${index}`)
     const touch = losing(names, names)
@@ -173,10 +182,12 @@ describe('A restarted store', () => {
     expect(touch.answer.isInTouch).toBe(false)
   })
 
-  it('goes on waiting for a member that has not attached its store yet', () => {
+  it.for(['b', 'x'])('goes on waiting if %s is at the address of b, without a store', (name) => {
     const touch = restarted(listing('b'))
-    touch.present(member('b', {}))
+    touch.present(member(name, {}, 'b:7946'))
     expect(touch.answer.missing).toEqual(['b'])
+    touch.present(member(name, store, 'b:7946'))
+    expect(touch.answer.missing).toEqual([])
   })
 
   it.for([

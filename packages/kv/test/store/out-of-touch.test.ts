@@ -152,6 +152,18 @@ it('Two restarted stores do not vouch for each other while the third one is miss
   expect(await tryWrite(first)).toMatchObject({ holders: ['host2'] })
 })
 
+it('A store that is outnumbered by replaced hosts follows their successor, but not at once', async () => {
+  const { cluster, hosts, silence, start, tryWrite } = await joined({}, {}, {})
+  await tryWrite(hosts[0])
+  await silence(hosts[1], hosts[2])
+  await cluster.until(() => hosts[0].list.allMembers.length === 1)
+  await (await start(4, openNativeStore())).join(1)
+  await cluster.elapse(8_000)
+  expect(await tryWrite(hosts[0])).toMatchObject({ code: 'ERR_KV_INCOMPLETE' })
+  await cluster.elapse(3_000)
+  expect(await tryWrite(hosts[0])).toMatchObject({ holders: ['host4'] })
+})
+
 it('A new store waits for the keys of a store that its seed suspects', async () => {
   const { cluster, start } = virtualHosts()
   const { list: holder, store } = await start(2, openNativeStore())
@@ -194,6 +206,7 @@ describe('A conditional write without acks', () => {
     const { outcome } = await written(scene, '', { timeoutMs: 30_000 })
     scene.cut.add('host2')
     await scene.silence(scene.hosts[1])
+    await scene.cluster.finish(scene.hosts[0].store.forget('host2'))
     expect(await scene.outcomeOf(outcome)).toMatchObject({ code: 'ERR_KV_ACKS' })
   })
 

@@ -12,7 +12,15 @@ import type { Kind, Plan, Stop } from '../plan.ts'
 import { FORGET_MS } from './member-view.ts'
 
 const KEY = 'counter'
-const EPISODES = ['deploy', 'crash loop', 'crash', 'dead host', 'cut', 'full stop'] as const
+const EPISODES = [
+  'deploy',
+  'crash loop',
+  'crash',
+  'dead host',
+  'dying hosts',
+  'cut',
+  'full stop',
+] as const
 /** Long enough for every member to notice a start, a stop or a cut. */
 const NOTICE_MS = 9_000
 const LIMIT_MS = 90_000
@@ -98,6 +106,14 @@ export class Deploys {
         await this.stop(member, 'power loss', random.pick([NOTICE_MS, 2 * FORGET_MS]))
         this.start(this.replace(member))
         return cluster.run(FORGET_MS)
+      case 'dying hosts':
+        // Each host is replaced before it dies, and the next dies before gossip has forgotten it.
+        for (const each of [...stores]) {
+          this.start(this.replace(each))
+          await cluster.run(NOTICE_MS)
+          await this.stop(each, 'power loss', NOTICE_MS)
+        }
+        return cluster.run(FORGET_MS)
       case 'cut':
         return this.cutOff(member)
       case 'full stop':
@@ -164,9 +180,9 @@ export class Deploys {
   }
 
   private async add(process: MemberProcess): Promise<void> {
-    const rest = (): Promise<void> =>
-      new Promise((resolve) => process.after(process.member.random.between(200, 1_500), resolve))
-    while (process.store?.native === undefined) await rest()
+    const after = (ms: number): Promise<void> => new Promise((done) => process.after(ms, done))
+    const rest = (): Promise<void> => after(process.member.random.between(200, 1_500))
+    while (process.store?.native === undefined) await after(1)
     const store = process.store.native
     // A new store waits for `ready()`. One with keys on its disk cannot tell that it should.
     if (store.get(KEY) === undefined) while (!this.isReady(process, store)) await rest()
