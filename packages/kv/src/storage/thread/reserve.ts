@@ -1,0 +1,66 @@
+// Freeing room needs room, because the cleaning commits like any writer. So a file beside the database
+// holds some space back, and is deleted when the disk is full. Writes that add data are refused until
+// that file is whole again. Deletions may use half of its space.
+import { randomBytes } from 'node:crypto'
+import { appendFileSync, rmSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import { diskIsFull, sizeOf } from '../disk.ts'
+import { MIB } from '../records.ts'
+import { type Log, WORKING_BYTES } from './log.ts'
+
+/** This is enough to move a full write-ahead log into the database. */
+const RESERVE_BYTES = 8 * MIB
+/** A store can go on writing with this much free space, plus an eighth of its records. */
+export const NEEDED_BYTES = RESERVE_BYTES + WORKING_BYTES
+
+export class Reserve {
+  private readonly path: string
+
+  constructor(directory: string) {
+    this.path = join(directory, 'reserve')
+  }
+
+  /** Appends to the log, and frees the space of its dead records if the disk is full. */
+  append(log: Log, records: Uint8Array): void {
+    const append = (share: number): void => {
+      this.hold(log, share)
+      log.append(records)
+    }
+    if (fits(() => append(1))) return
+    const makeRoom = (): void => log.makeRoom(NEEDED_BYTES + 2 * records.length)
+    try {
+      if (!fits(makeRoom)) {
+        this.release()
+        fits(makeRoom)
+      }
+      append(log.shrinksBy(records) ? 0.5 : 1)
+    } finally {
+      // Another program may take whatever stays free.
+      fits(() => this.hold(log, 1))
+    }
+  }
+
+  release(): void {
+    rmSync(this.path, { force: true })
+  }
+
+  /** The reserve grows with the log. A log below 1 MiB has too little to free, and gets none. */
+  private hold(log: Log, share: number): void {
+    const mebibytes = log.usedBytes / MIB
+    const wanted = share * Math.min(mebibytes < 1 ? 0 : Math.ceil(mebibytes) * MIB, RESERVE_BYTES)
+    const held = sizeOf(this.path)
+    // Zeros would take no space on a file system that compresses.
+    if (held < wanted) appendFileSync(this.path, randomBytes(wanted - held), { mode: 0o600 })
+    else if (held > wanted) truncateSync(this.path, wanted)
+  }
+}
+
+function fits(write: () => void): boolean {
+  try {
+    write()
+    return true
+  } catch (error) {
+    if (diskIsFull(error)) return false
+    throw error
+  }
+}
