@@ -3,7 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
+import { entriesIn, pack } from '../../src/storage/records.ts'
 import type { Storage, StorageBatch } from '../../src/storage/storage.ts'
+import { Folder } from '../../src/storage/thread/folder.ts'
 
 export function temporaryDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'hearsay-storage-'))
@@ -34,4 +36,26 @@ export async function contents(storage: Storage): Promise<Record<string, string>
 /** Makes the next opening unaware of this process's open directories, as another process would be. */
 export function forgetReservations(): void {
   Reflect.deleteProperty(process, Symbol.for('hearsay.directories'))
+}
+
+/** Opens a directory without a thread, so that a test can replace the calls that it makes. */
+export function openFolder(directory: string) {
+  const folder = new Folder(directory)
+  onTestFinished(() => folder.close())
+  const { damage, meta } = folder.open(() => undefined)
+  const entries = Array.from(folder.contents.parts(), (part) => entriesIn(part.slice().buffer))
+  const found: Record<string, string> = Object.fromEntries(
+    entries.flat().map(({ key, record }) => [`${Buffer.from(key)}`, `${Buffer.from(record)}`]),
+  )
+  return {
+    folder,
+    damage,
+    meta,
+    found,
+    write: (batch: StorageBatch) => {
+      folder.write(pack([batch]))
+      folder.afterWrite()
+    },
+    [Symbol.dispose]: () => folder.close(),
+  }
 }
