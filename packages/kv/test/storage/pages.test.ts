@@ -58,6 +58,15 @@ describe('Damage in the database', () => {
     }
   })
 
+  test('costs no other key if a page inside a large value is broken', () => {
+    const entries = { before: '1', large: 'x'.repeat(100_000), other: 'y'.repeat(100_000), last: '2' }
+    const harm = (file) => {
+      const at = Math.ceil(file.indexOf('xxxx') / PAGE_BYTES) * PAGE_BYTES
+      file.fill(0, at, at + PAGE_BYTES)
+    }
+    expect(afterHarm(stored(entries), harm).found).toEqual({ ...entries, large: undefined })
+  })
+
   test('costs no key if a bit is flipped in the header or in the definition of the table', () => {
     const entries = named(3, 20)
     const original = stored(entries)

@@ -41,16 +41,17 @@ export function hasCommit(wal: string): boolean {
   return false
 }
 
-/** Yields every committed version of every page, the older ones first. It checks no checksum. */
-export function* committedPages(database: string, wal: string): Generator<Buffer> {
-  yield* blocksOf(database, 0, PAGE_BYTES)
+/** Yields every committed version of every page with its number, the older ones first. */
+export function* committedPages(database: string, wal: string): Generator<[number, Buffer]> {
+  let number = 0
+  for (const page of blocksOf(database, 0, PAGE_BYTES)) yield [++number, page]
   // Frames with another salt are left from an earlier round. Both the header and the first frame have
   // the current salt, and either may be broken.
   const salts = [16, 40].flatMap((at) => [...blocksOf(wal, at, 8).take(1)])
-  const uncommitted: Buffer[] = []
+  const uncommitted: [number, Buffer][] = []
   for (const frame of blocksOf(wal, WAL_HEADER_BYTES, FRAME_BYTES)) {
     if (!salts.some((salt) => salt.equals(saltOf(frame)))) continue
-    uncommitted.push(frame.subarray(FRAME_HEADER_BYTES))
+    uncommitted.push([frame.readUInt32BE(), frame.subarray(FRAME_HEADER_BYTES)])
     if (endsCommit(frame)) yield* uncommitted.splice(0)
   }
 }
