@@ -1,5 +1,5 @@
 // @module-tag slow
-import { Buffer } from 'node:buffer'
+import type { Buffer } from 'node:buffer'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -59,7 +59,12 @@ describe('Damage in the database', () => {
   })
 
   test('costs no other key if a page inside a large value is broken', () => {
-    const entries = { before: '1', large: 'x'.repeat(100_000), other: 'y'.repeat(100_000), last: '2' }
+    const entries = {
+      before: '1',
+      large: 'x'.repeat(100_000),
+      other: 'y'.repeat(100_000),
+      last: '2',
+    }
     const harm = (file) => {
       const at = Math.ceil(file.indexOf('xxxx') / PAGE_BYTES) * PAGE_BYTES
       file.fill(0, at, at + PAGE_BYTES)
