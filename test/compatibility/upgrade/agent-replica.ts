@@ -1,7 +1,8 @@
+import { rmSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Agent, hearsayOf, run, untilNone } from '../../support/index.ts'
+import { Agent, hearsayOf, root, run, untilNone } from '../../support/index.ts'
 import { type Event, nameOf } from './history.ts'
 import { envOf, Replica } from './replica.ts'
 
@@ -13,6 +14,10 @@ export class AgentReplica extends Replica {
 
   constructor(id: string, history: Event[], checkout: string, join: string[], data?: string) {
     super(id, history)
+    // The last release refuses today's format, so a rollback starts it without the store's folder.
+    if (data !== undefined && checkout !== root) {
+      rmSync(`${data}/${nameOf(id)}/kv`, { recursive: true, force: true })
+    }
     const flags = [
       ...['--name', nameOf(id), ...join.flatMap((address) => ['--join', address])],
       ...(data === undefined ? [] : ['--data-dir', `${data}/${nameOf(id)}`]),
