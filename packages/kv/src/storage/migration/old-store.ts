@@ -9,7 +9,7 @@
 import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { diskIsFull, makeDirectory, removeAll, syncDirectory } from '../disk.ts'
-import { checkFormat, markFormat } from '../format.ts'
+import { checkFormat, markFormat, writeFormat } from '../format.ts'
 import type { FileLock } from '../lock.ts'
 import {
   type Contents,
@@ -149,7 +149,7 @@ export class OldStore {
 
   private removeCopy(): void {
     // Under the current format, half a copy would pass for the store after a crash.
-    if (checkFormat(this.directory)) markFormat(this.directory, LAST_OLD_FORMAT)
+    if (checkFormat(this.directory)) writeFormat(this.directory, LAST_OLD_FORMAT)
     for (const name of this.copies()) removeAll(join(this.path, name))
   }
 
@@ -161,6 +161,8 @@ export class OldStore {
 
   /** Takes step 3. Call this once the new database has been read, and is open for writing. */
   clear(): void {
+    // A process that was killed in step 2 may have written the number without syncing it.
+    if (dataFiles(this.path).length > 0) writeFormat(this.directory)
     this.isCleared = true
     const damaged = unreportedPath(this.path)
     bestEffort(() => {
