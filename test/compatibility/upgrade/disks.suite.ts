@@ -132,7 +132,7 @@ describe("A store's directory", () => {
         await head.call('close')
         expect(hashesOf(directory)).toEqual(before)
       }
-      expect(neededBytes).toBeLessThan(1.25 * keys.length * (bytes + 20) + 16 * MIB)
+      expect(neededBytes).toBeLessThan(1.1 * keys.length * (bytes + 20) + 13 * MIB)
       expect(await last.call('read', copyOf(directory))).toEqual(intact(entries))
       await head.call('open', directory)
       rmSync(join(directory, 'owner'))

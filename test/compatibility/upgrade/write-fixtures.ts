@@ -39,7 +39,9 @@ async function writeAgent() {
   assert((await agent.fetch('/v1/kv/deleted', { method: 'DELETE' })).ok)
   await kv('export', join(target, 'keys.ndjson'))
   await agent.stop()
-  for (const file of ['LOG', 'LOCK']) rmSync(join(folder, 'kv/entries', file))
+  for (const file of ['entries/LOG', 'entries/LOCK', 'lock']) {
+    rmSync(join(folder, 'kv', file), { force: true })
+  }
 }
 
 /** The process is killed, so its leases stay in the coordinator. */

@@ -37,6 +37,8 @@ export function watchingFileCalls<Result>(
   try {
     return work()
   } finally {
+    // A module of Node that was loaded meanwhile keeps the replaced functions.
+    isInside = true
     for (const undo of undos) undo()
     syncBuiltinESMExports()
   }

@@ -1,4 +1,5 @@
 // @module-tag slow
+import { execFileSync } from 'node:child_process'
 import fs, {
   cpSync,
   mkdirSync,
@@ -13,7 +14,7 @@ import fs, {
 import { syncBuiltinESMExports } from 'node:module'
 import { basename, join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { mayHaveOldFiles } from '../../../src/storage/thread/old-files.ts'
+import { ON_SOURCES } from '../../../../../test/support/process.ts'
 import { temporaryDirectory } from '../contents.ts'
 import { copyOf, OldDirectory, start } from './old-directory.ts'
 
@@ -47,15 +48,26 @@ function failReading(path: string, code: string, times: number): void {
   })
 }
 
+test('Only the first start on an old directory loads the migration', async () => {
+  const { path } = await oldDirectory()
+  const hook = `import { writeSync } from 'node:fs'; import { registerHooks } from 'node:module';
+    registerHooks({ load: (url, context, next) => (writeSync(1, url), next(url, context)) })`
+  const source = new URL('../../../src/storage/open-storage.ts', import.meta.url)
+  const program = `import('${source}').then((kv) => kv.openStorage(process.argv[1])).then((storage) => storage.close())`
+  const flags = [...ON_SOURCES, '--import', `data:text/javascript,${encodeURIComponent(hook)}`]
+  const loads = (): boolean =>
+    execFileSync(process.execPath, [...flags, '-e', program, path]).includes('storage/migration/')
+  expect([loads(), loads()]).toEqual([true, false])
+})
+
 describe('An old directory opens whole', () => {
-  test('and then has no file that would load the migration again', async () => {
+  test('and loses the scratch folders of earlier releases', async () => {
     const { path, entries, records } = await oldDirectory()
     for (const name of ['opening-abc', 'rebuilt', 'salvaged']) {
       cpSync(entries, `${entries}.${name}`, { recursive: true })
     }
     expect(start(path)).toEqual({ records })
     expect(readdirSync(path).filter((name) => name.startsWith('entries'))).toEqual(['entries'])
-    expect(mayHaveOldFiles(path)).toBe(false)
   })
 
   test('and stays on its disk if `entries` is a symbolic link', async () => {

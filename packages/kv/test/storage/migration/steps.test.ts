@@ -1,5 +1,5 @@
 // @module-tag slow
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { pack } from '../../../src/storage/records.ts'
@@ -56,10 +56,13 @@ describe('A migration', () => {
 
   test('that repairs and is killed at any step keeps the intact entries and the damaged files', async () => {
     const old = await oldDirectory()
+    // An earlier migration has left its copy.
+    const copied = (await new OldDirectory().write([{ estale: '1' }, {}])).path
+    start(copied)
+    cpSync(join(copied, 'entries/store.db'), join(old.entries, 'store.db'))
     const [table] = old.files('.ldb')
     writeFileSync(table, '')
     const log = hashesOf(old.entries)[old.files('.log')[0].slice(-10)]
-    // The last states come after the report.
     for (const state of statesOfStart(old.path)) {
       expect(start(state).records).toEqual({ ec: '2' })
       expect(Object.values(hashesOf(state))).toContain(log)
@@ -68,6 +71,7 @@ describe('A migration', () => {
 
   test('syncs and reads back its copy before it marks the format, and syncs that before it deletes', async () => {
     const { path } = await oldDirectory()
+    const marked = statesOfStart(copyOf(path)).find((state) => formatOf(state) === '3\n')
     const calls: string[] = []
     const note = (call: string, [first, second]: unknown[]): void => {
       if (call === 'fsyncSync') calls.push('sync')
@@ -76,7 +80,10 @@ describe('A migration', () => {
       if (call === 'exec' && String(first).includes('cell_size_check')) calls.push('read')
     }
     watchingFileCalls(note, () => start(path))
-    expect(calls.join(' ')).toMatch(/^(sync )+(read )+mark sync sync (sync |read )*delete delete$/)
+    expect(calls.join(' ')).toMatch(/^(sync )+(read )+mark sync .*delete delete$/)
+    calls.length = 0
+    watchingFileCalls(note, () => start(marked))
+    expect(calls.join(' ')).toMatch(/read .*mark (sync )+delete delete$/)
   })
 
   test.each([
