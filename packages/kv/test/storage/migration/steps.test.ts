@@ -17,8 +17,8 @@ import {
 
 const formatOf = (directory: string) => readFileSync(join(directory, 'format'), 'utf8')
 
-async function oldDirectory() {
-  const old = await new OldDirectory().write([{ ea: 'a'.repeat(1_100_000), eb: '1', ec: '1' }])
+async function oldDirectory(bytes = 2_000) {
+  const old = await new OldDirectory().write([{ ea: 'a'.repeat(bytes), eb: '1', ec: '1' }])
   return old.write([{ eb: undefined, ec: '2', mself: 'me' }])
 }
 
@@ -43,7 +43,8 @@ describe('A migration', () => {
   test.each(['2\n', '3\n'])(
     'that is killed at any step loses nothing, and leaves LevelDB whole while the format is 2 (from format %j)',
     async (format) => {
-      const { path, records } = await oldDirectory()
+      // A copy of this size takes several commits.
+      const { path, records } = await oldDirectory(1_100_000)
       writeFileSync(join(path, 'format'), format)
       const states = statesOfStart(path)
       expect(new Set(states.map(formatOf))).toEqual(new Set(['2\n', '3\n']))
