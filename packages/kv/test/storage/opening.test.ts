@@ -1,147 +1,167 @@
 // @module-tag slow
 import { Buffer } from 'node:buffer'
-import { existsSync, promises, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import fs, { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { join } from 'node:path'
-import { ClassicLevel } from 'classic-level'
+import { constants } from 'node:os'
+import { join, resolve } from 'node:path'
+import { DatabaseSync, StatementSync } from 'node:sqlite'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { FIRST_KEY, LAST_KEY, openDatabase } from '../../src/storage/database.ts'
-import { openStorage } from '../../src/storage/open-storage.ts'
-import { openSafely } from '../../src/storage/opening.ts'
-import { takeSnapshot } from '../../src/storage/snapshot.ts'
-import { batchOf, contents, temporaryDirectory } from './contents.ts'
+import { copyFolder } from '../../../../test/support/copy-folder.ts'
+import { needs } from '../../../../test/support/platform.ts'
+import { Folder } from '../../src/storage/thread/folder.ts'
+import { batchOf, openFolder, temporaryDirectory } from './contents.ts'
 
-const KEYS = { inTable: '1', inLog: '1' }
+const KEYS = { inDatabase: '1', inLog: '1' }
 let directory: string
 let entries: string
 
-beforeEach(async () => {
+/** The files are those of a process that was killed. */
+beforeEach(() => {
+  const running = temporaryDirectory()
   directory = temporaryDirectory()
   entries = join(directory, 'entries')
-  for (const key of Object.keys(KEYS)) await startAndWrite({ [key]: '1' })
+  for (const key of Object.keys(KEYS)) {
+    using opened = openFolder(running)
+    opened.write({ ...batchOf({ [key]: '1' }), meta: [['history', Buffer.from('1')]] })
+    copyFolder(running, directory)
+  }
 })
 
 afterEach(healDisk)
-
-async function startAndWrite(values): Promise<void> {
-  await using storage = await openStorage(directory)
-  await storage.write({ ...batchOf(values), meta: [['history', Buffer.from('1')]] })
-}
-
-async function keysAtStart() {
-  await using storage = await openStorage(directory)
-  return await contents(storage)
-}
-
-function fileThatEndsWith(ending: string): string {
-  const name = readdirSync(entries).find((each) => each.endsWith(ending))
-  return join(entries, name)
-}
-
-function failReads(fails: (path: string) => boolean): void {
-  const { readFile } = promises
-  vi.spyOn(promises, 'readFile').mockImplementation((path, ...rest) =>
-    fails(path as string) ? Promise.reject(new Error('EIO: i/o error')) : readFile(path, ...rest),
-  )
-  syncBuiltinESMExports()
-}
-
-/** Runs `step` whenever LevelDB is about to open the links from which a repair reads. */
-function beforeEachReading(step: (links: string) => void): void {
-  const { _open: open } = ClassicLevel.prototype
-  vi.spyOn(ClassicLevel.prototype, '_open').mockImplementation(function (...given) {
-    if (this.location.endsWith('.salvaged')) step(this.location)
-    return open.apply(this, given)
-  })
-}
 
 function healDisk(): void {
   vi.restoreAllMocks()
   syncBuiltinESMExports()
 }
 
+/** Makes a function throw whenever `fails` accepts its arguments. */
+function failWith(error: Error, owner, name: string, fails = (..._) => true): void {
+  const original = owner[name]
+  vi.spyOn(owner, name).mockImplementation(function (...given) {
+    if (fails(...given)) throw error
+    return original.apply(this, given)
+  })
+  syncBuiltinESMExports()
+}
+
+const systemError = (code: string, text: string) =>
+  Object.assign(new Error(`${code}: ${text}`), { code })
+const damage = () => writeFileSync(join(directory, 'confirmed'), 'rubbish')
+
 describe('Opening a healthy storage', () => {
-  test('keeps its meta records if one read of the log fails', async () => {
+  test('keeps its meta records if one read fails', () => {
     let reads = 0
-    failReads((path) => path.endsWith('.log') && reads++ === 0)
-    await using storage = await openStorage(directory)
-    expect(storage.readMeta('history')).toBeDefined()
+    const error = new Error('database disk image is malformed')
+    failWith(error, StatementSync.prototype, 'all', () => reads++ === 2)
+    const { damage, meta, found } = openFolder(directory)
+    expect([damage, [...meta.keys()], found]).toEqual([undefined, ['history'], KEYS])
   })
 
-  test('keeps its meta records while the disk fails to read the manifest', async () => {
-    failReads((path) => path.startsWith(join(entries, 'MANIFEST')))
-    await Promise.allSettled([keysAtStart()])
-    healDisk()
-    await using storage = await openStorage(directory)
-    expect(storage.readMeta('history')).toBeDefined()
+  test('does not repair it if the process runs out of file descriptors', () => {
+    const error = systemError('EMFILE', 'too many open files')
+    failWith(error, fs, 'openSync', (path) => path.endsWith('-wal'))
+    expect(() => openFolder(directory)).toThrow('too many open files')
+    expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format', 'lock'])
   })
 
-  test('puts the old log back if the check of the opened database fails', async () => {
-    const log = fileThatEndsWith('.log')
-    const before = readFileSync(log)
-    const check = () => Promise.reject(new Error('EIO: i/o error'))
-    await expect(openSafely(entries, { check })).rejects.toThrow('EIO')
-    expect(readFileSync(log)).toEqual(before)
-  })
-
-  test('does not undo the opening of another process, which would delete its new log', async () => {
-    await takeSnapshot(entries, 2)
-    await using _other = await openDatabase(entries)
-    const log = fileThatEndsWith('.log')
-    await expect(openStorage(directory)).rejects.toMatchObject({ data: { reason: 'in-use' } })
-    expect(existsSync(log)).toBe(true)
+  test('says so if its file system has no locks', () => {
+    const isLocking = (sql) => sql.includes('BEGIN EXCLUSIVE')
+    failWith(new Error('database is locked'), DatabaseSync.prototype, 'exec', isLocking)
+    expect(() => openFolder(directory)).toThrow('Check that its file system supports locks')
   })
 })
 
-describe('A repair', () => {
-  const damage = () => writeFileSync(join(directory, 'confirmed'), 'rubbish')
+test('A repair saves the keys of the database if the write-ahead log stays unreadable', () => {
+  const { ino } = fs.statSync(join(entries, 'store.db-wal'))
+  const isLog = (file) => fs.fstatSync(file).ino === ino
+  failWith(systemError('EIO', 'i/o error'), fs, 'readSync', isLog)
+  const { damage, found } = openFolder(directory)
+  expect([damage.kept, found]).toEqual([1, { inDatabase: '1' }])
+})
 
-  /** Deletes a key, and leaves its old table behind, as a kill at the end of a compaction does. */
-  async function leaveOldTable(): Promise<void> {
-    const table = fileThatEndsWith('.ldb')
-    const bytes = readFileSync(table)
-    await startAndWrite({ inTable: undefined })
-    await using database = await openDatabase(entries)
-    await database.compactRange(FIRST_KEY, LAST_KEY)
-    writeFileSync(table, bytes, { flag: 'wx' })
+describe('If a directory cannot be synced, a storage', () => {
+  const failSyncs = (code: string) =>
+    failWith(systemError(code, 'i/o error'), fs, 'fsyncSync', (file) =>
+      fs.fstatSync(file).isDirectory(),
+    )
+
+  test.each(['EIO', 'ERR_ACCESS_DENIED'])('refuses writes after the error %s', (code) => {
+    needs('file modes')
+    failSyncs(code)
+    expect(() => openFolder(directory).write({})).toThrow(code)
+  })
+
+  test('takes writes if its file system has no such sync', () => {
+    failSyncs('EINVAL')
+    expect(() => openFolder(directory).write({})).not.toThrow()
+  })
+})
+
+describe.each([
+  ['absolute links', temporaryDirectory],
+  ['relative links', () => 'originals'],
+])('A storage whose files are %s', (_, targetOf) => {
+  beforeEach(() => {
+    needs('symbolic links')
+    const [names, target] = [readdirSync(entries), targetOf()]
+    mkdirSync(resolve(entries, target), { recursive: true })
+    for (const name of names) {
+      renameSync(join(entries, name), resolve(entries, target, name))
+      if (name === 'store.db') symlinkSync(join(target, name), join(entries, name))
+    }
+    symlinkSync('nowhere', join(entries, 'broken'))
+  })
+
+  test('restarts with all keys', () => {
+    const { damage, found, folder } = openFolder(directory)
+    expect([damage, found, folder.hasLostFiles()]).toEqual([undefined, KEYS, false])
+  })
+
+  test('keeps all keys in a repair', () => {
+    damage()
+    expect(openFolder(directory).found).toEqual(KEYS)
+  })
+})
+
+describe('A storage at a used-up quota', () => {
+  const errno = -constants.errno.EDQUOT
+
+  function useUpQuota(message: string): void {
+    needs('file modes')
+    const error = Object.assign(new Error(message), { errno })
+    failWith(new Error('disk I/O error'), StatementSync.prototype, 'run')
+    failWith(error, fs, 'writeFileSync')
   }
 
-  test('saves the keys of the tables if the log stays unreadable', async () => {
-    failReads((path) => path.endsWith('.log') && !existsSync(`${entries}.damaged-unreported`))
-    expect(await keysAtStart()).toMatchObject({ inTable: '1' })
-  })
+  test.each(['UNKNOWN: unknown error', `Unknown system error ${errno}`])(
+    'that Node calls "%s" opens for reading, and takes writes once there is room',
+    (message) => {
+      useUpQuota(message)
+      const { found, write, folder } = openFolder(directory)
+      expect(found).toEqual(KEYS)
+      expect(() => write(batchOf({ b: '2' }))).toThrow(/^disk quota exceeded$/)
+      healDisk()
+      write(batchOf({ c: '3' }))
+      folder.close()
+      expect(openFolder(directory).found).toEqual({ ...KEYS, c: '3' })
+    },
+  )
 
-  test.each([1, 2])('keeps all keys if LevelDB skips the log in reading %i', async (failing) => {
+  test('names the quota if it cannot be repaired, and loses no key', () => {
     damage()
-    const log = fileThatEndsWith('.log')
-    let readings = 0
-    beforeEachReading((links) => {
-      if (++readings === failing) rmSync(log.replace(entries, links))
-    })
-    expect(await keysAtStart()).toEqual(KEYS)
-  })
-
-  test('does not bring back a deleted key from a table that is no longer used', async () => {
-    await leaveOldTable()
-    damage()
-    expect(await keysAtStart()).toEqual({ inLog: '1' })
-  })
-
-  test.each([
-    ['EIO', () => failReads((path) => /salvaged.MANIFEST-(?!000001)/.test(path))],
-    [
-      'Too many open files',
-      () =>
-        beforeEachReading((links) => {
-          if (!existsSync(join(links, 'MANIFEST-000001'))) throw new Error('Too many open files')
-        }),
-    ],
-  ])('stops at "%s", since a new manifest would bring back a deleted key', async (text, fail) => {
-    await leaveOldTable()
-    damage()
-    fail()
-    await expect(keysAtStart()).rejects.toThrow(text)
+    useUpQuota('UNKNOWN: unknown error')
+    const failing = new Folder(directory)
+    expect(() => failing.open(() => undefined)).toThrow('cannot be rebuilt: disk quota exceeded')
+    failing.close()
     healDisk()
-    expect(await keysAtStart()).toEqual({ inLog: '1' })
+    expect(openFolder(directory).found).toEqual(KEYS)
   })
+})
+
+test('A storage takes overwrites although the free space cannot be measured', () => {
+  failWith(systemError('ENOSYS', 'function not implemented'), fs, 'statfsSync')
+  const { write, folder } = openFolder(directory)
+  for (let n = 0; n < 20; n++) write(batchOf({ a: `${n % 10}`.repeat(1_000_000) }))
+  folder.close()
+  expect(fs.statSync(join(entries, 'store.db')).size).toBeLessThan(10_000_000)
 })
