@@ -26,6 +26,7 @@ function child(number: number, view: readonly MemberJson[], exit?: Exit): ChildA
     view: new Map(view.map((each) => [each.name, each])),
     ready,
     exit,
+    exitedAt: exit === undefined ? Number.POSITIVE_INFINITY : since + 1_000,
     isRunning: exit === undefined,
   } as ChildAgent
 }
@@ -80,6 +81,26 @@ describe('The live view of hearsay cluster', () => {
     const killed = child(2, all, { code: null, signal: 'SIGKILL' })
     const lines = frameLines(input([child(1, failed), killed, child(3, suspected)]), size, plain)
     expect(lines[2]).toBe(' node-2  ✗ failed  12 s  127.0.0.1:7947  :4002  killed SIGKILL  0 of 2')
+  })
+
+  test.each([
+    ['linux', '\\'],
+    ['win32', '`'],
+  ] as const)('shows the whole command that restarts a killed agent on %s', (platform, end) => {
+    const killed = child(2, all, { code: null, signal: 'SIGKILL' })
+    const lines = frameLines(input([child(1, all), killed], { platform }), size, plain)
+    expect(lines.slice(5, 7)).toEqual([
+      ` Restart    npx hearsay agent --profile local --name node-2 ${end}`,
+      '            --bind 127.0.0.1:7947 --http 127.0.0.1:4002 --join 127.0.0.1:7946',
+    ])
+  })
+
+  test('no longer shows an agent as killed once the user has restarted it', () => {
+    const back = { ...member(2), since: new Date(since + 5_000).toISOString() }
+    const killed = child(2, all, { code: null, signal: 'SIGKILL' })
+    const lines = frameLines(input([child(1, [member(1), back]), killed]), size, plain)
+    expect(lines[2]).toContain('not ours')
+    expect(lines.join()).not.toContain('Restart')
   })
 
   test('shows the cluster as the second agent sees it once the first agent has exited', () => {

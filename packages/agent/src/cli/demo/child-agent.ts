@@ -25,6 +25,8 @@ export class ChildAgent {
   readonly view = new Map<string, MemberJson>()
   ready: Ready | undefined
   exit: Exit | undefined
+  /** When the process exited, by the wall clock. */
+  exitedAt = Number.POSITIVE_INFINITY
   readonly narration: string[] = []
   readonly exited: Promise<Exit>
   private readonly process: ChildProcess
@@ -57,6 +59,7 @@ export class ChildAgent {
       })
       .then(([code, signal]: (Exit['code'] | Exit['signal'])[]) => {
         this.exit = { code, signal } as Exit
+        this.exitedAt = Date.now()
         return this.exit
       })
     this.readLines('stdout', (line) => onEvent(this, this.applyEvent(line)))

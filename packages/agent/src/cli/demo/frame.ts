@@ -1,5 +1,6 @@
 import { ageText } from '@hearsay/input/duration'
 import { addressText } from '../../configuration/address.ts'
+import { demoRestart } from '../../contract/demo-restart.ts'
 import type { MemberJson } from '../../contract/schemas.ts'
 import { type Paint, stateCell } from '../../output/color.ts'
 import { fit } from '../../output/printable.ts'
@@ -51,6 +52,7 @@ function block(lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : ['', ...lines]
 }
 
+const labelWidth = 11
 const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HTTP', 'PROCESS', 'HEARD BY']
 
 function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
@@ -66,7 +68,7 @@ function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
       member?.since === undefined ? '' : ageText(now - Date.parse(member.since)),
       member === undefined ? (child?.ready?.gossip ?? '') : addressText(member.host, member.port),
       httpCell(child),
-      processCell(child),
+      processCell(child !== undefined && isReplaced(child, reporter) ? undefined : child),
       member === undefined || state === 'left' ? '' : `${hearing.length} of ${observers.length}`,
     ]
   }
@@ -87,6 +89,49 @@ function httpCell(child: ChildAgent | undefined): string {
   return http.startsWith(`${host}:`) ? http.slice(host.length) : http
 }
 
+/** Whether the user has started another process in place of an agent that has exited. */
+function isReplaced({ name, exitedAt }: ChildAgent, reporter: ChildAgent | undefined): boolean {
+  const member = reporter?.view.get(name)
+  return member?.state === 'alive' && Date.parse(member.since ?? '') > exitedAt
+}
+
+type Program = Pick<FrameInput, 'program' | 'flags'>
+
+/** The command that starts an agent with the settings of the demo. */
+export function agentCommand({ program, flags }: Program): string {
+  return [program, 'agent', ...flags].join(' ')
+}
+
+/** The command that starts an agent again. There is none if no agent is left for it to join. */
+export function restartCommand(
+  program: Program,
+  { ready }: ChildAgent,
+  reporter: ChildAgent | undefined,
+): string | undefined {
+  const join = reporter?.ready?.gossip
+  return ready && join && demoRestart(agentCommand(program), ready, join)
+}
+
+/** Shows how to restart the first agent that is down. The command is too long for one line. */
+function restartHints(input: FrameInput, width: number): (readonly [string, string])[] {
+  const { children, reporter, platform } = input
+  const down = children.find((child) => !child.isRunning && !isReplaced(child, reporter))
+  const command = down && restartCommand(input, down, reporter)
+  if (command === undefined) return []
+  // PowerShell continues a line with a backtick.
+  const continued = platform === 'win32' ? ' `' : ' \\'
+  const lines: string[] = []
+  for (const flag of command.split(/ (?=--)/)) {
+    const longer = `${lines.at(-1)} ${flag}`
+    if (lines.length > 0 && longer.length + continued.length <= width) lines.splice(-1, 1, longer)
+    else lines.push(flag)
+  }
+  return lines.map((line, index) => [
+    index === 0 ? 'Restart' : '',
+    index < lines.length - 1 ? line + continued : line,
+  ])
+}
+
 function processCell(child: ChildAgent | undefined): Cell {
   if (child === undefined) return 'not ours'
   if (child.exit === undefined) return String(child.pid ?? '')
@@ -95,7 +140,7 @@ function processCell(child: ChildAgent | undefined): Cell {
 }
 
 function hintLines(input: FrameInput, width: number, paint: Paint): string[] {
-  const { children, reporter, program, flags, isStopping } = input
+  const { children, reporter, flags, isStopping } = input
   if (isStopping) return ['Stopping all agents …']
   const ready = reporter?.ready
   const victim = children.findLast((child) => child.isRunning && child !== reporter) ?? reporter
@@ -111,8 +156,9 @@ function hintLines(input: FrameInput, width: number, paint: Paint): string[] {
       : ['kill -9', 'curl', "'", `'"hi"'`]
   const example = `npm run example key-value -- --members ${ready.gossip} --port 4100`
   const hints: readonly (readonly [string, string])[] = [
+    ...restartHints(input, width - labelWidth),
     ['Kill one', `${kill} ${victim?.pid ?? ''}`],
-    ['Add one', [program, 'agent', ...flags, '--join', ready.gossip].join(' ')],
+    ['Add one', `${agentCommand(input)} --join ${ready.gossip}`],
     ...(flags.includes('go-example') ? [['Example', example] as const] : []),
     ['Dashboard', `http://${ready.http}/`],
     ['Publish', `${curl} http://${other}${demoPath} -d ${data}`],
@@ -121,7 +167,7 @@ function hintLines(input: FrameInput, width: number, paint: Paint): string[] {
     ['Stop all', 'Ctrl-C'],
   ]
   return hints.map(([what, how]) => {
-    const label = what.padEnd(11)
+    const label = what.padEnd(labelWidth)
     return `${paint('bold', label)}${fit(how, width - label.length)}`
   })
 }

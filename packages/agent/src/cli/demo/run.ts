@@ -1,3 +1,4 @@
+import { demoCommandVariable } from '../../contract/demo-restart.ts'
 import { eventLine } from '../../contract/event-line.ts'
 import type { AgentEvent } from '../../contract/schemas.ts'
 import { type ExitCode, exitCodes, reasonOf } from '../../failure.ts'
@@ -8,7 +9,7 @@ import { aborted, type ProcessIo } from '../../output/streams.ts'
 import { openPage } from './browser.ts'
 import type { ChildAgent } from './child-agent.ts'
 import { messageLine, type ReceivedMessage, showTopic } from './demo-topic.ts'
-import { type FrameSize, frameLines } from './frame.ts'
+import { agentCommand, type FrameSize, frameLines, restartCommand } from './frame.ts'
 import { type SharedKey, sharedLine, shareKeys } from './shared-keys.ts'
 import { Supervisor } from './supervisor.ts'
 
@@ -33,7 +34,8 @@ const drawn = new Set<AgentEvent['event']>(['join', 'suspect', 'alive', 'fail', 
  */
 export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
   const { hints, interrupted, nodes, output } = options
-  const { environment, stdout } = options.io
+  const { stdout } = options.io
+  const environment = { ...options.io.environment, [demoCommandVariable]: agentCommand(hints) }
   const isLive = output.format === 'table' && stdout.isTTY === true
   const screen = isLive ? new Screen(stdout) : undefined
   const allExited = new AbortController()
@@ -59,9 +61,15 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     const isOtherWire = event.event === 'warning' && event.code === 'kv-wire'
     if (drawn.has(event.event) || isOtherWire) keep(eventLine(event, plain))
   }
-  const onExit = ({ exit, name, pid }: ChildAgent) => {
+  const onExit = (child: ChildAgent) => {
+    const { exit, name, pid } = child
+    const restart = restartCommand(hints, child, supervisor.reporter)
     const how = exit?.signal ?? `exit code ${exit?.code ?? '?'}`
-    print({ event: 'exited', name, pid, ...exit }, `Process ${pid} of ${name} ended: ${how}`)
+    const advice = restart === undefined ? '' : `. Start it again: ${restart}`
+    print(
+      { event: 'exited', name, pid, ...exit, restart },
+      `Process ${pid} of ${name} ended: ${how}${advice}`,
+    )
     if (supervisor.children.every((each) => !each.isRunning)) allExited.abort()
   }
   const flags = ['--log-level', 'error', ...options.flags]

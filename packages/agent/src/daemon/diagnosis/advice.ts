@@ -124,7 +124,7 @@ const firewall = 'ip -br addr; ip route; nft list ruleset'
 export const steps = {
   failed: (_name: string, info: MemberInfo): Step[] => [
     step('Find out why it exited: read the last lines of its log.', commandFor('logs', info)),
-    step('Start it again.', commandFor('restart', info)),
+    step('Start it again.', info.demoRestart ?? commandFor('restart', info)),
   ],
   hangs: (_name: string, info: MemberInfo): Step[] => [
     step(

@@ -5,6 +5,7 @@ import type { ChangesJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
 import type { KeysJson, MemberJson } from '../../contract/schemas.ts'
 import type { Peers } from '../network/links.ts'
 import { reportedChangesSchema } from './change-log.ts'
+import { withDemoRestarts } from './demo-members.ts'
 import { handshake } from './handshake.ts'
 import { PortProbe, type Reachability } from './port-probe.ts'
 import { type Report, reportSchema } from './report.ts'
@@ -308,11 +309,14 @@ export class Diagnosis implements Disposable {
     return {
       now,
       self,
-      members: new Map(
-        members.map(({ name, isSuspectOrFailed: _, ...info }) => [
-          name,
-          { ...info, ...this.processes.get(name) },
-        ]),
+      members: withDemoRestarts(
+        new Map(
+          members.map(({ name, isSuspectOrFailed: _, ...info }) => [
+            name,
+            { ...info, ...this.processes.get(name) },
+          ]),
+        ),
+        self,
       ),
       reports: new Map(all.map(([name, { report }]) => [name, report])),
       reach,

@@ -18,6 +18,8 @@ export interface MemberInfo {
   /** Whether the HTTP API uses TLS. */
   readonly tls?: boolean | undefined
   readonly launch?: Launch | undefined
+  /** The command that starts the member again, if it and this agent belong to the demo. */
+  readonly demoRestart?: string | undefined
   /** How long this agent has seen the member in its current state. */
   readonly sinceMs: number
   /**
