@@ -1,4 +1,5 @@
 import { render } from 'preact'
+import { keepFocus } from './parts/keep-focus.ts'
 import { escapeInvisibleText } from './parts/visible-text.ts'
 import { connectWhileVisible } from './state/connection.ts'
 import { applyPreferences } from './state/preferences.ts'
@@ -12,5 +13,6 @@ escapeInvisibleText()
 applyPreferences()
 followAddress()
 listenToKeys()
+keepFocus(root)
 render(<App />, root)
 connectWhileVisible()

@@ -6,7 +6,9 @@ export interface ClientOptions {
   readonly fetch: typeof fetch
   readonly token: () => string | undefined
   /** Called when the agent requires a token, or rejects the one that was sent. */
-  readonly onUnauthorized: () => void
+  readonly onUnauthorized?: () => void
+  /** Called after each successful call, with whether its token may only read. */
+  readonly onAccess: (isReadToken: boolean) => void
 }
 
 export interface CallOptions {
@@ -29,7 +31,7 @@ export class Client {
   }
 
   async call(path: string, options: CallOptions = {}): Promise<Response> {
-    const { base, fetch, token, onUnauthorized } = this.options
+    const { base, fetch, token } = this.options
     const { method = 'GET', body, signal, timeoutMs = defaultTimeoutMs } = options
     const given = token()
     const headers = {
@@ -42,9 +44,10 @@ export class Client {
     try {
       const init = { method, headers, body: body ?? null, signal: either }
       const response = await fetch(new URL(path, base), { ...init, cache: 'no-store' })
+      // A late response to an earlier token says nothing about the present one.
+      if (given === token()) this.reportAccess(response)
       if (response.ok) return response
-      if (response.status === 401) onUnauthorized()
-      throw await problemOfResponse(response)
+      throw await problemOfResponse(response, method !== 'GET')
     } catch (error) {
       if (signal?.aborted === true) throw error
       throw problemOfError(error)
@@ -55,6 +58,11 @@ export class Client {
 
   async json<Answer>(path: string, options?: CallOptions): Promise<Answer> {
     return await jsonOf<Answer>(await this.call(path, options))
+  }
+
+  private reportAccess({ headers, ok, status }: Response): void {
+    if (status === 401) this.options.onUnauthorized?.()
+    else if (ok) this.options.onAccess(headers.get('hearsay-access') === 'read')
   }
 }
 

@@ -1,5 +1,12 @@
 import { objectOf } from '../logic/json.ts'
 
+interface Circumstances {
+  /** Whether the request would have changed something. */
+  readonly isWrite?: boolean
+  /** The members that did not answer the agent in time. */
+  readonly awaited?: readonly string[]
+}
+
 /**
  * The error of a failed API call. It has the fields of the agent's `application/problem+json`
  * response, or says why no response arrived.
@@ -10,6 +17,7 @@ export class ApiProblem extends Error {
   readonly status: number
   readonly code: string
   readonly hint: string | undefined
+  circumstances: Circumstances = {}
   /** When the call failed, by `performance.now`. */
   readonly failedAt = performance.now()
 
@@ -46,7 +54,7 @@ export function isMissingKey(error: unknown): boolean {
 }
 
 /** Reads the error from a failed response, which may come from a proxy instead of the agent. */
-export async function problemOfResponse(response: Response): Promise<ApiProblem> {
+export async function problemOfResponse(response: Response, isWrite = false): Promise<ApiProblem> {
   const { status, statusText } = response
   const text = await response.text().catch(() => '')
   const json = objectOf(text) ?? {}
@@ -55,12 +63,15 @@ export async function problemOfResponse(response: Response): Promise<ApiProblem>
     return typeof value === 'string' ? value : undefined
   }
   const plain = text.length > 0 && text.length < 300 && !text.includes('<') ? text : statusText
-  return new ApiProblem(
+  const problem = new ApiProblem(
     status,
     field('code') ?? `HTTP_${status}`,
     field('detail') ?? (plain || `HTTP ${status}`),
     field('hint'),
   )
+  const { awaited } = json
+  problem.circumstances = { isWrite, awaited: Array.isArray(awaited) ? awaited.map(String) : [] }
+  return problem
 }
 
 export function problemOfError(error: unknown): ApiProblem {

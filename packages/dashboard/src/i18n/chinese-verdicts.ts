@@ -1,7 +1,8 @@
 /**
  * Chinese translations of the agent's verdicts (diagnosed faults) and their explanations. The key
  * is the verdict's code, in some cases followed by its subject. The extra key `self` is used when
- * this agent itself is cut off.
+ * this agent itself is cut off, and `unused-key` when its saved keys override the given one.
+ * `{others}` stands for the further members and addresses that the English text names.
  */
 export const chineseVerdicts: Readonly<Record<string, readonly [text: string, why: string]>> = {
   failed: ['{names} 已崩溃。', '主机拒绝连接 gossip 端口：进程没有正常退出。'],
@@ -33,14 +34,21 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   'name-conflict': ['有两个进程使用同一个名称（{names}）。', '成员名称必须唯一。'],
   'wrong-key': ['有成员使用了不同的 gossip 密钥或标签（{names}）。', '双方无法解析对方的数据包。'],
-  'wrong-key key': ['{names} 使用了不同的 gossip 密钥。', '它的数据包无法解密。原文：{details}'],
+  'wrong-key key': [
+    '{names} 使用了不同的 gossip 密钥。',
+    '双方无法解密对方的数据包{others}，请给它们配置相同的密钥。',
+  ],
+  'unused-key': [
+    '{names} 没有使用启动时指定的 gossip 密钥。',
+    '已保存的密钥优先于 --key 和 HEARSAY_KEY，而其他成员没有这个密钥{others}。',
+  ],
   'wrong-key label': [
     '{names} 使用了不同的集群标签。',
-    '标签不同的成员互不接受对方的数据包。原文：{details}',
+    '标签不同的成员互不接受对方的数据包{others}。',
   ],
   'wrong-key missing-key': [
     '{names} 缺少当前节点用于加密的 gossip 密钥。',
-    '进程仍在运行，但无法解密当前节点的消息。多半是轮换密钥时漏了一步。原文：{details}',
+    '进程仍在运行，但无法解密当前节点的消息。多半是轮换密钥时漏了一步{others}。',
   ],
   'degraded unencrypted': [
     '{names} 允许明文流量。',
@@ -107,13 +115,28 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     'gossip 正常，但键值和消息要通过链路传输，因此无法送达。',
   ],
   'degraded tcp-blocked': ['{names} 只应答 UDP，不应答 TCP。', '新成员无法通过它加入集群。'],
-  'degraded address-unreachable': ['其他成员连不上 {names} 通告的地址。', '原文：{details}'],
-  'degraded local-failure': ['{names} 因本机资源不足而无法建立连接。', '原文：{details}'],
-  'degraded join-failed': ['{names} 没有连上任何一个加入地址。', '原文：{details}'],
+  'degraded address-unreachable': [
+    '其他成员连不上 {names} 通告的地址。',
+    '该地址配置有误，或端口被防火墙拦截{others}。',
+  ],
+  'degraded local-failure': [
+    '{names} 因本机资源不足而无法建立连接。',
+    '文件描述符、本地端口或内存已耗尽{others}。',
+  ],
+  'degraded join-failed': [
+    '{names} 没有连上任何一个加入地址。',
+    '对方没有运行、端口不通，或双方的密钥、标签不一致{others}。',
+  ],
   'degraded absent-member': [
     '{names} 还没有回来。',
     'Agent 重启之前，它还是集群的成员。在它回来之前，只保存在它那里的键都读不到。',
   ],
+  'degraded wrong-key': [
+    '{names} 因 gossip 密钥或标签不一致而无法加入集群。',
+    '请改用与集群相同的密钥和标签{others}。',
+  ],
+  'degraded cut-off': ['{names} 与其他成员失联。', '请检查它的网络{others}。'],
+  'degraded store': ['{names} 的键值存储拒绝写入。', '请检查它的磁盘和文件描述符上限{others}。'],
   'degraded joining': ['{names} 尚未就绪。', '它正在加入集群，请稍候。'],
   'degraded leaving': ['{names} 正在退出集群。', '它不再处于就绪状态。'],
   'degraded kv-copy-interrupted': [

@@ -15,6 +15,7 @@ export const keysTexts = {
   keysPrefix: ['Keys that begin with', '键的前缀'],
   keysShown: ['{count} [key|keys]', '{count} 个键'],
   keysShownMore: ['the first {count} keys', '前 {count} 个键'],
+  keysRecords: ['Show hearsay’s own records', '显示 hearsay 的内部记录'],
   keysMore: ['More keys', '更多键'],
   foldersMore: ['Look for more folders', '查找更多目录'],
   keysNone: ['This agent has no key/value store.', '此 Agent 没有键值存储。'],
@@ -26,8 +27,8 @@ export const keysTexts = {
   keysNoneFound: ['No key begins with “{prefix}”.', '没有以“{prefix}”开头的键。'],
   keysNoneCopied: ['No matching key has arrived here yet.', '还没有复制到符合条件的键。'],
   storeIncomplete: [
-    'This agent has not copied all keys of the other members, so keys may be missing or out of date here.',
-    '此 Agent 还没有复制完其他成员的键，这里的键可能不全，值也可能不是最新的。',
+    'This agent is out of touch with other members or still copying from them, so keys may be missing or out of date here.',
+    '此 Agent 与其他成员失联，或还没同步完，这里的键可能不全，值也可能不是最新的。',
   ],
   storeReadOnly: [
     'This agent refuses writes, because it has no data directory. Start it with `--data-dir DIR`, or with `--in-memory` if the keys may be lost.',
@@ -61,6 +62,14 @@ export const keysTexts = {
     'The key has changed again. Overwrite will first show you its latest value.',
     '这个键又被修改了。点击“覆盖”后，会先显示它的最新值。',
   ],
+  keyBehind: ['The key has a newer value.', '这个键已有新值，上面显示的是旧值。'],
+  keyShowLatest: ['Show it', '显示新值'],
+  keySaveAgain: [
+    'The agent answers again, but does not have this text. Save it again.',
+    '连接已恢复，但 Agent 上没有这份内容，请重新保存。',
+  ],
+  saving: ['Saving …', '正在保存……'],
+  saved: ['Saved.', '已保存。'],
   keysUnsaved: ['Unsaved edits', '未保存的修改'],
   valueTheirs: ['The other writer’s value', '对方写入的值'],
   valueInvisible: ['This text contains invisible characters:', '这段文本含有不可见字符：'],

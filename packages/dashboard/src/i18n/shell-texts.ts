@@ -40,6 +40,12 @@ export const shellTexts = {
   discardTyped: ['Discard what you have typed?', '要放弃已输入的内容吗？'],
   download: ['Download', '下载'],
   working: ['Working …', '处理中……'],
+  waiting: ['Waiting for the agent:', '正在等待 Agent 响应：'],
+  repeatAction: [
+    'The agent answers again, but may have missed this action. Try again.',
+    '连接已恢复，但刚才的操作不一定生效，请重试。',
+  ],
+  original: ['The agent’s own words', '英文原文'],
 
   lost: ['The agent is not responding.', 'Agent 没有应答。'],
   lostNeverHeard: ['No data has been loaded yet.', '还没有读到任何数据。'],
@@ -53,10 +59,41 @@ export const shellTexts = {
     'Agent 没有及时应答，但操作可能已经完成。',
   ],
   problemUnreadable: ['The agent’s response could not be parsed.', '无法解析应答。'],
+  problemNoAnswer: [
+    'Nothing was changed, because {names} did not answer in time; try again in a moment.',
+    '{names} 响应超时，本次修改未生效，请稍后重试。',
+  ],
+  problemOthersSilent: [
+    'Nothing was changed, because the other members did not answer in time; try again in a moment.',
+    '其他成员响应超时，本次修改未生效，请稍后重试。',
+  ],
+  problemUnconfirmed: [
+    'This agent made the change, but too few others confirmed it, so check it at another agent.',
+    '修改已写入此 Agent，但没有得到足够多的成员确认，请到其他 Agent 上核实。',
+  ],
+  problemOutOfTouch: [
+    'Nothing was changed, because this agent is out of touch with the others; try later, or at another agent.',
+    '此 Agent 与其他成员失联，本次修改未生效，请稍后重试或换一个 Agent。',
+  ],
+  problemIncomplete: [
+    'This agent has not caught up with the others, so it cannot tell which keys exist.',
+    '此 Agent 还没有与其他成员同步完，无法确定键的最新状态。',
+  ],
+  problemBusy: [
+    'Nothing was changed, because this agent is busy or still copying keys; try again in a moment.',
+    '此 Agent 正忙或还在同步数据，本次修改未生效，请稍后重试。',
+  ],
+  problemNoToken: ['The agent requires a token, so sign in first.', 'Agent 需要令牌，请先登录。'],
 
   signInTitle: ['This agent requires a token', '此 Agent 需要令牌'],
   signInIntro: ['It was started with HEARSAY_TOKEN.', '启动它时设置了 HEARSAY_TOKEN。'],
   signInWrong: ['The agent rejected this token.', 'Agent 不接受这个令牌。'],
+  signInToChange: ['Sign in to make changes', '登录后可修改'],
+  signInToChangeIntro: [
+    'Your token can only read. Changes need the token in HEARSAY_TOKEN.',
+    '当前令牌只有读权限。如需修改，请用 HEARSAY_TOKEN 中的令牌登录。',
+  ],
+  signInReadsOnly: ['This token can only read, too.', '这个令牌也只有读权限。'],
   token: ['Token', '令牌'],
   tokenHint: ['Kept in this tab until it is closed.', '只保存在本标签页，关闭后即清除。'],
   signIn: ['Sign in', '登录'],

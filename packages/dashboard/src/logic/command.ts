@@ -7,7 +7,7 @@ const defaultAgents = ['http://127.0.0.1:4001/', 'http://localhost:4001/']
  */
 export function commandAt(command: string, base: string): string {
   const url = new URL('.', base).href
-  const namesAgent = /^hearsay (doctor|keys|kv) .*--http /.test(command)
+  const namesAgent = /^hearsay (agent|doctor|keys|kv) .*--http /.test(command)
   if (!command.startsWith('hearsay ') || namesAgent || defaultAgents.includes(url)) return command
   const address = url.replace(/\/$/, '').replace(/^http:\/\/(?=[^/]+:\d+$)/, '')
   const quoted = /^[\w.:/-]+$/.test(address) ? address : `'${address.replaceAll("'", '%27')}'`

@@ -3,6 +3,21 @@ import type { KeyPage } from '../api/types.ts'
 /** The highest Unicode code point, which sorts after every other character. */
 const last = '\u{10ffff}'
 
+/** The toolkit's own maps are named `hearsay:…`, and the store has map names percent-encoded. */
+export const recordsPrefix = 'hearsay%3A'
+
+/**
+ * Removes the toolkit's own records from a page of keys. If the page ends among them, the next page
+ * begins after the last record.
+ */
+export function withoutRecords<Page extends KeyPage>(page: Page): Page {
+  return {
+    ...page,
+    entries: page.entries.filter(({ key }) => !key.startsWith(recordsPrefix)),
+    ...(page.next?.startsWith(recordsPrefix) === true && { next: recordsPrefix + last }),
+  }
+}
+
 export interface Folders {
   readonly names: readonly string[]
   /** Whether the limit was reached, so that there may be more folders than `names` lists. */

@@ -2,10 +2,13 @@ import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { t } from '../i18n/index.ts'
 import { say } from '../state/announcements.ts'
+import { isOutdated } from '../state/connection.ts'
 import { closeDialog } from '../state/open-dialog.ts'
+import { isReadToken } from '../state/session.ts'
 import { Buttons } from './confirmation.tsx'
 import { cancelDialog, Dialog } from './dialog.tsx'
-import { Problem } from './notice.tsx'
+import { Problem, Progress } from './notice.tsx'
+import { SignInButton } from './sign-in-button.tsx'
 
 interface ActionDialogProps {
   readonly title: string
@@ -63,19 +66,25 @@ export function ActionDialog(props: ActionDialogProps) {
         </div>
         {children}
         {problem.value !== undefined && <Problem error={problem.value} />}
+        {isOutdated(problem.value) && <p role="status">{t('repeatAction')}</p>}
         {confirmation}
         <Buttons class="dialog-buttons" message={problem.value}>
           <button type="button" onClick={cancelDialog} disabled={isBusy.value}>
             {t('cancel')}
           </button>
-          <button
-            type="submit"
-            class={isDangerous ? 'danger' : 'primary'}
-            aria-disabled={isBusy.value}
-          >
-            {isBusy.value ? t('working') : confirm}
-          </button>
+          {isReadToken.value ? (
+            <SignInButton />
+          ) : (
+            <button
+              type="submit"
+              class={isDangerous ? 'danger' : 'primary'}
+              aria-disabled={isBusy.value}
+            >
+              {isBusy.value ? t('working') : confirm}
+            </button>
+          )}
         </Buttons>
+        {isBusy.value && <Progress />}
       </form>
     </Dialog>
   )

@@ -13,20 +13,23 @@ interface DialogProps {
    * stop the action.
    */
   readonly isBusy?: boolean
+  /** Closes a dialog that is not the one in `openDialog`. Its text is discarded without a question. */
+  readonly onCancel?: () => void
 }
 
 /**
  * A modal dialog. It is open while it is rendered, and the browser keeps the focus inside. Every
  * way to cancel it asks before it discards typed text.
  */
-export function Dialog({ title, children, isBusy = false }: DialogProps) {
+export function Dialog({ title, children, isBusy = false, onCancel }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const titleId = useId()
   const hasText = useSignal(false)
-  useUnloadWarning(hasText.value)
+  useUnloadWarning(hasText.value && onCancel === undefined)
   const cancel = (event: Event): void => {
     event.preventDefault()
-    if (!isBusy && (!hasText.value || confirm(t('discardTyped')))) closeDialog()
+    if (onCancel !== undefined) onCancel()
+    else if (!isBusy && (!hasText.value || confirm(t('discardTyped')))) closeDialog()
   }
   useEffect(() => {
     const element = dialog.current

@@ -1,7 +1,11 @@
 import type { ComponentChildren } from 'preact'
-import { ApiProblem, Mistake, problemOfError } from '../api/problem.ts'
+import { useMemo } from 'preact/hooks'
+import { type ApiProblem, Mistake, problemOfError } from '../api/problem.ts'
+import { t } from '../i18n/index.ts'
 import { problemWords } from '../i18n/problem-words.ts'
-import { connectedAt } from '../state/connection.ts'
+import { spanText } from '../i18n/span.ts'
+import { nowSeconds } from '../state/clock.ts'
+import { isOutdated } from '../state/connection.ts'
 import { Sign, type SignName } from './icons.tsx'
 import { withCode } from './with-code.tsx'
 
@@ -34,6 +38,35 @@ export function LoadingView({ title, what }: { readonly title: string; readonly 
   )
 }
 
+/** A quicker answer needs no explanation. */
+const slowMs = 1_500
+
+/** Says how long the page has been waiting for the agent, counted from the first render. */
+export function Progress() {
+  const since = useMemo(() => Date.now(), [])
+  const ms = nowSeconds.value - since
+  return (
+    <p class="hint" role="status">
+      {ms >= slowMs && (
+        <>
+          {t('waiting')} <span aria-hidden="true">{spanText(ms)}</span>
+        </>
+      )}
+    </p>
+  )
+}
+
+/** Offers the agent's English words below a translation, because only they have every detail. */
+export function Original({ text }: { readonly text: string | undefined }) {
+  if (text === undefined) return null
+  return (
+    <details class="hint">
+      <summary>{t('original')}</summary>
+      <p lang="en">{withCode(text)}</p>
+    </details>
+  )
+}
+
 interface BannerProps {
   readonly kind: 'error' | 'warning'
   readonly sign: SignName
@@ -51,9 +84,7 @@ export function Banner({ kind, sign, children }: BannerProps) {
 
 /** Shows an error. For a failed call, that includes its hint and its code. */
 export function Problem({ error }: { readonly error: unknown }) {
-  // An error about an outage is no longer true once the agent has returned.
-  if (error instanceof ApiProblem && error.isOutage && error.failedAt < connectedAt.value)
-    return null
+  if (isOutdated(error)) return null
   return (
     <div class="banner banner-error" role="alert">
       <Sign name="warning" />
@@ -69,11 +100,12 @@ export function Problem({ error }: { readonly error: unknown }) {
 }
 
 export function FailedCall({ problem }: { readonly problem: ApiProblem }) {
-  const { text, hint } = problemWords(problem)
+  const { text, hint, original } = problemWords(problem)
   return (
     <>
       <p>{withCode(text)}</p>
       {hint !== undefined && <p class="hint">{withCode(hint)}</p>}
+      <Original text={original} />
       <p class="code">
         {problem.code}
         {problem.status > 0 && ` · HTTP ${problem.status}`}

@@ -33,8 +33,7 @@ export function VirtualTable<Row>(props: VirtualTableProps<Row>) {
   const active = useSignal<string | undefined>(undefined)
   const takesFocus = useRef(false)
 
-  const wanted = active.value ?? selected
-  const found = wanted === undefined ? -1 : rows.findIndex((row) => keyOf(row) === wanted)
+  const found = usePlace(rows, keyOf, active.value ?? selected)
   const activeIndex = found === -1 && rows.length > 0 ? 0 : found
   const pinned = found
   const segments = virtualWindow({ ...size.value, count: rows.length, rowHeight, overscan, pinned })
@@ -124,6 +123,20 @@ export function VirtualTable<Row>(props: VirtualTableProps<Row>) {
       </table>
     </div>
   )
+}
+
+/** Returns the index of the wanted row, or of a former neighbour if that row is gone, or else -1. */
+function usePlace<Row>(rows: readonly Row[], keyOf: (row: Row) => string, wanted?: string): number {
+  const nearby = useRef<readonly string[]>([])
+  for (const key of wanted === undefined ? nearby.current : [wanted, ...nearby.current]) {
+    const index = rows.findIndex((row) => keyOf(row) === key)
+    if (index === -1) continue
+    nearby.current = [index, index + 1, index - 1]
+      .filter((each) => each in rows)
+      .map((each) => keyOf(rows[each]))
+    return index
+  }
+  return -1
 }
 
 /**

@@ -1,6 +1,6 @@
 import { batch, computed, signal } from '@preact/signals'
 import { EventStream, type StreamState } from '../api/event-stream.ts'
-import { problemOfError } from '../api/problem.ts'
+import { ApiProblem, problemOfError } from '../api/problem.ts'
 import type { AgentEvent, Member } from '../api/types.ts'
 import type { ListedEvent } from '../logic/event-filter.ts'
 import { announceEvents } from './announcements.ts'
@@ -20,9 +20,15 @@ export const heardAt = signal(0)
 /** Whether the event stream is connected, so that the page is up to date. */
 export const isLive = computed(() => stream.value.phase === 'open')
 /** When the event stream last connected, by `performance.now`. */
-export const connectedAt = signal(-Infinity)
+const connectedAt = signal(-Infinity)
 /** Whether any data has arrived from the agent yet. */
 export const hasData = computed(() => heardAt.value > 0)
+
+/** Whether an error was about an outage or a missing token, and the page has connected since. */
+export function isOutdated(error: unknown): boolean {
+  if (!(error instanceof ApiProblem)) return false
+  return (error.isOutage || error.status === 401) && error.failedAt < connectedAt.value
+}
 
 /**
  * The time by the agent's clock. It stands still while the agent does not answer, because nobody

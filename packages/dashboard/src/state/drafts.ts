@@ -3,9 +3,10 @@
 import { computed, signal } from '@preact/signals'
 import type { Seen, Stored } from '../api/kv.ts'
 import { t } from '../i18n/index.ts'
+import { isSameBytes } from '../logic/bytes.ts'
 import { type EditedText, savedText } from '../logic/edited-text.ts'
 import { say } from './announcements.ts'
-import { agentNow } from './connection.ts'
+import { agentNow, isOutdated } from './connection.ts'
 import type { KeyWriter } from './key-writer.ts'
 
 export interface Draft {
@@ -29,6 +30,16 @@ export interface Draft {
 /** The unsaved edits, by key. */
 export const drafts = signal<ReadonlyMap<string, Draft>>(new Map())
 export const hasDrafts = computed(() => drafts.value.size > 0)
+
+/**
+ * The version from which the user last copied text, by key. Text that is pasted back may lack any
+ * later change, even if the editor has shown that change meanwhile.
+ */
+export const copiedFrom = new Map<string, Seen>()
+/** The key and version of the latest successful save. */
+export const lastSaved = signal<{ readonly key: string; readonly version: string } | undefined>(
+  undefined,
+)
 
 export function setDraft(key: string, draft: Draft | undefined): void {
   const next = new Map(drafts.value)
@@ -64,15 +75,34 @@ export async function saveDraft(
   const expires = draft.dropsExpiry === true ? undefined : expiryOf(draft, stored)
   update({ isSaving: true, problem: undefined })
   try {
-    const bytes = new TextEncoder().encode(savedText(draft.text))
+    const bytes = bytesOf(draft)
     const outcome = await draft.writer.write(key, bytes, over, { expires }, reread)
     if ('theirs' in outcome) return update({ isSaving: false, ...outcome })
     // The pane's polling reports a failed read.
     await reread().catch(() => undefined)
     if (latest().text === draft.text) setDraft(key, undefined)
     else update({ isSaving: false, over: outcome, expiresAt: expires, theirs: undefined })
-    say(t('keyWritten', { key }))
+    reportSaved(key, outcome.version)
   } catch (problem) {
     update({ isSaving: false, problem })
   }
+}
+
+/** Ends a draft whose save got no answer, if the agent has returned and holds exactly its text. */
+export function settleDraft(key: string, stored: Stored | undefined): void {
+  const draft = drafts.value.get(key)
+  if (draft === undefined || !stored || !isOutdated(draft.problem)) return
+  if (!draft.writer.wrote(key, stored) || !isSameBytes(bytesOf(draft), stored.bytes)) return
+  setDraft(key, undefined)
+  reportSaved(key, stored.version)
+}
+
+function bytesOf({ text }: Draft): Uint8Array<ArrayBuffer> {
+  return new TextEncoder().encode(savedText(text))
+}
+
+function reportSaved(key: string, version: string): void {
+  copiedFrom.delete(key)
+  lastSaved.value = { key, version }
+  say(t('keyWritten', { key }))
 }

@@ -4,7 +4,7 @@
 import { batch, computed, signal } from '@preact/signals'
 import { KeyApi } from '../api/kv.ts'
 import type { Config, KeyEntry } from '../api/types.ts'
-import { type Folders, foldersBelow } from '../logic/key-list.ts'
+import { type Folders, foldersBelow, recordsPrefix, withoutRecords } from '../logic/key-list.ts'
 import { client } from './session.ts'
 
 const pageSize = 200
@@ -35,6 +35,23 @@ export const folders = signal<Folders | undefined>(undefined)
 /** The keys that changed between the last two reads. They are highlighted. */
 export const changed = signal<ReadonlySet<string>>(new Set())
 
+/** Whether the user wants to see the toolkit's own records, such as the runs of jobs. */
+export const showsRecords = signal(false)
+/** Whether a list has met such records, so that the page offers to show them. */
+export const hasRecords = signal(false)
+
+/** Returns a function that lists one page. A prefix that asks for the records always gets them. */
+function pagesBelow(below: string, signal: AbortSignal) {
+  const keepsRecords = showsRecords.value || below.startsWith(recordsPrefix)
+  return async (limit: number, after: string | undefined) => {
+    const page = await keyApi.list(below, limit, signal, after)
+    if (keepsRecords) return page
+    const rest = withoutRecords(page)
+    if (rest.entries.length < page.entries.length) hasRecords.value = true
+    return rest
+  }
+}
+
 /** How many keys and folders to show. Both numbers grow when the user asks for more. */
 const wantedKeys = signal(pageSize)
 const wantedFolders = signal(folderBatchSize)
@@ -58,24 +75,25 @@ export function findMoreFolders(): void {
 export const keysPauseMs = (): number => Math.ceil(wantedKeys.peek() / maxPageSize) * 1_000
 
 /**
- * Identifies the last poll's query: its key count and prefix. When the user changes the query, the
+ * Identifies the last poll's query: its key count and filters. When the user changes the query, the
  * new rows must not be highlighted as changed keys.
  */
 let listed = ''
 
 export async function pollKeys(signal: AbortSignal): Promise<void> {
   const [below, wanted] = [prefix.value, wantedKeys.value]
+  const list = pagesBelow(below, signal)
+  const asked = `${wanted} ${showsRecords.value} ${below}`
   const found: KeyEntry[] = []
   let after: string | undefined
   let mayLackKeys = false
   do {
     const limit = Math.min(maxPageSize, wanted - found.length)
-    const page = await keyApi.list(below, limit, signal, after)
+    const page = await list(limit, after)
     found.push(...page.entries)
     after = page.next
     mayLackKeys ||= page.isIncomplete
   } while (after !== undefined && found.length < wanted)
-  const asked = `${wanted} ${below}`
   const known = new Map(entries.value?.map(({ key, version }) => [key, version]))
   const fresh = found.filter(({ key, version }) => asked === listed && known.get(key) !== version)
   listed = asked
@@ -89,9 +107,8 @@ export async function pollKeys(signal: AbortSignal): Promise<void> {
 
 export async function pollFolders(signal: AbortSignal): Promise<void> {
   const below = prefix.value
+  const list = pagesBelow(below, signal)
   folders.value = hasMore.value
-    ? await foldersBelow(below, wantedFolders.value, (after) =>
-        keyApi.list(below, pageSize, signal, after),
-      )
+    ? await foldersBelow(below, wantedFolders.value, (after) => list(pageSize, after))
     : undefined
 }

@@ -2,6 +2,7 @@ import type { ComponentType } from 'preact'
 import { t } from '../../i18n/index.ts'
 import { localMember } from '../../state/members.ts'
 import { openDialog } from '../../state/open-dialog.ts'
+import { isReadToken } from '../../state/session.ts'
 import { GossipKeys } from './gossip-keys.tsx'
 import { JoinDialog, LeaveDialog, MetadataDialog } from './member-dialogs.tsx'
 
@@ -13,7 +14,9 @@ export function ActionsView() {
       <section class="pane" aria-labelledby="view-title">
         <div class="toolbar">
           <h1 id="view-title">{t('viewActions')}</h1>
-          <p class="hint">{t('actionsIntro', { name })}</p>
+          <p class="hint">
+            {isReadToken.value ? t('signInToChangeIntro') : t('actionsIntro', { name })}
+          </p>
         </div>
         <div class="actions" tabindex={0}>
           <Action title={t('actionJoin')} text={t('actionJoinText')} Dialog={JoinDialog} />
@@ -47,18 +50,20 @@ function Action({ title, text, Dialog, isDangerous = false }: ActionProps) {
     <section class="action">
       <h2>{title}</h2>
       <p>{text}</p>
-      <button
-        type="button"
-        class={isDangerous ? 'danger' : ''}
-        aria-haspopup="dialog"
-        // The dialogs begin with this member's name and metadata, and events can arrive sooner.
-        disabled={localMember.value === undefined}
-        onClick={() => {
-          openDialog.value = <Dialog />
-        }}
-      >
-        {title} …
-      </button>
+      {!isReadToken.value && (
+        <button
+          type="button"
+          class={isDangerous ? 'danger' : ''}
+          aria-haspopup="dialog"
+          // The dialogs begin with this member's name and metadata, and events can arrive sooner.
+          disabled={localMember.value === undefined}
+          onClick={() => {
+            openDialog.value = <Dialog />
+          }}
+        >
+          {title} …
+        </button>
+      )}
     </section>
   )
 }

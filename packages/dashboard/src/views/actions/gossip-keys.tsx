@@ -4,6 +4,7 @@ import { withCode } from '../../parts/with-code.tsx'
 import { gossipKeys, outdatedSetting, pollGossipKeys } from '../../state/gossip-keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
+import { isReadToken } from '../../state/session.ts'
 import { KeyAddDialog, KeyChangeDialog } from './gossip-key-dialogs.tsx'
 
 /** Lists the gossip keys, and explains how to rotate them without disconnecting a member. */
@@ -30,15 +31,17 @@ export function GossipKeys() {
             <li>{t('rotateUse')}</li>
             <li>{t('rotateRemove')}</li>
           </ol>
-          <button
-            type="button"
-            aria-haspopup="dialog"
-            onClick={() => {
-              openDialog.value = <KeyAddDialog />
-            }}
-          >
-            {t('keyAdd')} …
-          </button>
+          {!isReadToken.value && (
+            <button
+              type="button"
+              aria-haspopup="dialog"
+              onClick={() => {
+                openDialog.value = <KeyAddDialog />
+              }}
+            >
+              {t('keyAdd')} …
+            </button>
+          )}
         </>
       )}
     </section>
@@ -52,9 +55,8 @@ function KeyList() {
         <li key={id}>
           <span class="code">{id}</span>
           <span class="hint">{t('keyBits', { bits: bytes * 8 })}</span>
-          {primary ? (
-            <span class="tag">{t('keyPrimary')}</span>
-          ) : (
+          {primary && <span class="tag">{t('keyPrimary')}</span>}
+          {!primary && !isReadToken.value && (
             <>
               <button
                 type="button"

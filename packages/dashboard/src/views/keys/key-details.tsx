@@ -11,6 +11,7 @@ import { isReadOnly, keyApi } from '../../state/keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
 import { look } from '../../state/route.ts'
+import { isReadToken } from '../../state/session.ts'
 import { spreads } from '../../state/spread.ts'
 import { DeleteDialog } from './delete-dialog.tsx'
 import { Expiry } from './expiry.tsx'
@@ -33,16 +34,18 @@ export function KeyDetails({ name }: { readonly name: string }) {
             <HeldBy spread={spreads.value.get(stored.version)} />
           </section>
           <Facts value={stored} />
-          <button
-            type="button"
-            class="danger"
-            disabled={isReadOnly.value}
-            onClick={() => {
-              openDialog.value = <DeleteDialog name={name} value={stored} />
-            }}
-          >
-            {t('keyDelete')}
-          </button>
+          {!isReadToken.value && (
+            <button
+              type="button"
+              class="danger"
+              disabled={isReadOnly.value}
+              onClick={() => {
+                openDialog.value = <DeleteDialog name={name} value={stored} />
+              }}
+            >
+              {t('keyDelete')}
+            </button>
+          )}
         </>
       )}
     </DetailsPane>

@@ -10,6 +10,7 @@ import {
   findMoreFolders,
   folders,
   hasMore,
+  hasRecords,
   isIncomplete,
   isReadOnly,
   keysPauseMs,
@@ -18,10 +19,12 @@ import {
   pollKeys,
   pollStoreMode,
   prefix,
+  showsRecords,
 } from '../../state/keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
 import { detail, look } from '../../state/route.ts'
+import { isReadToken } from '../../state/session.ts'
 import { KeyDetails } from './key-details.tsx'
 import { KeyDialog } from './key-dialog.tsx'
 import { KeyTable } from './key-table.tsx'
@@ -58,21 +61,35 @@ function Panes({ listProblem }: { readonly listProblem: unknown }) {
         <div class="toolbar">
           <h1 id="view-title">{t('viewKeys')}</h1>
           <SearchField value={prefix} label={t('keysPrefix')} />
+          {hasRecords.value && (
+            <label class="check">
+              <input
+                type="checkbox"
+                checked={showsRecords.value}
+                onChange={({ currentTarget }) => {
+                  showsRecords.value = currentTarget.checked
+                }}
+              />
+              {t('keysRecords')}
+            </label>
+          )}
           <p class="toolbar-end" role="status">
             {t(hasMore.value ? 'keysShownMore' : 'keysShown', {
               count: entries.value?.length ?? 0,
             })}
           </p>
-          <button
-            type="button"
-            class="primary"
-            disabled={isReadOnly.value}
-            onClick={() => {
-              openDialog.value = <KeyDialog />
-            }}
-          >
-            {t('keyNew')}
-          </button>
+          {!isReadToken.value && (
+            <button
+              type="button"
+              class="primary"
+              disabled={isReadOnly.value}
+              onClick={() => {
+                openDialog.value = <KeyDialog />
+              }}
+            >
+              {t('keyNew')}
+            </button>
+          )}
         </div>
         {listProblem !== undefined && <Problem error={listProblem} />}
         <List />

@@ -1,5 +1,6 @@
 import { t } from '../../i18n/index.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
+import { Original } from '../../parts/notice.tsx'
 import { withCode } from '../../parts/with-code.tsx'
 import { matrix, notices } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
@@ -12,7 +13,7 @@ export function MemberVerdicts({ name }: { readonly name: string }) {
   return (
     <>
       {found.map((verdict) => {
-        const { steps, text, why } = verdictWords(verdict, localMember.value?.name)
+        const { original, steps, text, why } = verdictWords(verdict, localMember.value?.name)
         return (
           <section key={`${verdict.code} ${verdict.subject ?? ''}`} class="side">
             <p>
@@ -21,6 +22,7 @@ export function MemberVerdicts({ name }: { readonly name: string }) {
               </b>{' '}
               {withCode(why)}
             </p>
+            <Original text={original} />
             {/* Hide the advice if several members are affected: it may name another one. */}
             {verdict.members.length === 1 && steps.length > 0 && (
               <Steps title={t('whatToDo')} steps={steps} />

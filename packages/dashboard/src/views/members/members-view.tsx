@@ -14,6 +14,7 @@ import {
   states,
 } from '../../state/members.ts'
 import { detail } from '../../state/route.ts'
+import { isReadToken } from '../../state/session.ts'
 import { MemberDetails } from './member-details.tsx'
 import { MemberTable } from './member-table.tsx'
 
@@ -73,9 +74,11 @@ function Alone() {
   return (
     <Empty title={t('membersAlone')}>
       <p>{t('membersAloneHint')}</p>
-      <a class="button" href="#/actions">
-        {t('actionJoin')}
-      </a>
+      {!isReadToken.value && (
+        <a class="button" href="#/actions">
+          {t('actionJoin')}
+        </a>
+      )}
     </Empty>
   )
 }

@@ -5,6 +5,7 @@ import { momentText } from '../../i18n/moment-text.ts'
 import { spanText } from '../../i18n/span.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
 import { Countdown } from '../../parts/countdown.tsx'
+import { Original } from '../../parts/notice.tsx'
 import { withCode } from '../../parts/with-code.tsx'
 import { agentNow } from '../../state/connection.ts'
 import { matrix, notices, startedAt } from '../../state/matrix.ts'
@@ -50,7 +51,7 @@ function Frame({ kind, title, children, side }: FrameProps) {
 
 function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: Verdict[] }) {
   const self = localMember.value?.name
-  const { steps, text, why } = verdictWords(verdict, self)
+  const { original, steps, text, why } = verdictWords(verdict, self)
   const { agree, members, of, since } = verdict
   const agreed =
     of < 2
@@ -70,6 +71,7 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
         </p>
       )}
       <p class="because">{withCode(why)}</p>
+      <Original text={original} />
       {more.slice(0, maxMore).map((each) => (
         <p
           class={notices.value.includes(each) ? 'also minor' : 'also'}

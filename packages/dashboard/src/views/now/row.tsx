@@ -1,3 +1,4 @@
+import { useSignal } from '@preact/signals'
 import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import type { BoardRow } from '../../logic/board.ts'
@@ -10,7 +11,7 @@ import { localMember, members } from '../../state/members.ts'
 import { end, moment } from '../../state/moment.ts'
 import { openDialog } from '../../state/open-dialog.ts'
 import { routeHash } from '../../state/route.ts'
-import { client } from '../../state/session.ts'
+import { client, isReadToken } from '../../state/session.ts'
 import { cellOf } from './cells.ts'
 import { Lane, troubleOf } from './lane.tsx'
 
@@ -68,7 +69,10 @@ export function Row({ row, columns }: RowProps) {
 }
 
 function Dismiss({ name }: { readonly name: string }) {
+  const isBusy = useSignal(false)
+  if (isReadToken.value) return null
   const dismiss = async (): Promise<void> => {
+    isBusy.value = true
     try {
       await client.call(`v1/members/${encodeURIComponent(name)}`, { method: 'DELETE' })
       await readAll()
@@ -85,10 +89,11 @@ function Dismiss({ name }: { readonly name: string }) {
         </Dialog>
       )
     }
+    isBusy.value = false
   }
   return (
     <button type="button" aria-label={`${t('dismiss')}: ${name}`} onClick={() => void dismiss()}>
-      {t('dismiss')}
+      {t(isBusy.value ? 'working' : 'dismiss')}
     </button>
   )
 }

@@ -11,7 +11,7 @@ import { matrix } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
 import { openDialog } from '../../state/open-dialog.ts'
 import { type View, view } from '../../state/route.ts'
-import { signIn } from '../../state/session.ts'
+import { isSigningIn, signIn } from '../../state/session.ts'
 import { ActionsView } from '../actions/actions-view.tsx'
 import { EventsView } from '../events/events-view.tsx'
 import { KeysView } from '../keys/keys-view.tsx'
@@ -24,7 +24,7 @@ import { Disconnected } from './disconnected.tsx'
 import { Header } from './header.tsx'
 import { LiveRegions } from './live-regions.tsx'
 import { viewTitles } from './navigation.tsx'
-import { SignInPage } from './sign-in-page.tsx'
+import { SignInDialog, SignInPage } from './sign-in.tsx'
 import { VerdictLine } from './verdict-line.tsx'
 
 const pages: Readonly<Record<View, () => JSX.Element>> = {
@@ -47,7 +47,7 @@ export function App() {
     document.title = name === undefined ? 'hearsay' : `${title} · ${visible(name)} · hearsay`
   })
   useUnloadWarning(hasDrafts.value)
-  const isSignedOut = signIn.value !== 'none'
+  const isSignedOut = signIn.value !== 'none' && !isSigningIn.value
   const Page = pages[view.value]
   return (
     <div class="app">
@@ -63,7 +63,7 @@ export function App() {
       )}
       <Header />
       <main id="main" tabindex={-1} data-stale={hasData.value && !isLive.value ? '' : undefined}>
-        {!isSignedOut && <Disconnected />}
+        {signIn.value === 'none' && <Disconnected />}
         <StoreFull />
         {isSignedOut ? (
           <SignInPage />
@@ -80,6 +80,7 @@ export function App() {
         )}
       </main>
       {openDialog.value}
+      {isSigningIn.value && <SignInDialog />}
       <LiveRegions />
     </div>
   )

@@ -1,6 +1,7 @@
 import { t } from '../../i18n/index.ts'
 import { Logo, Sign } from '../../parts/icons.tsx'
-import { signIn } from '../../state/session.ts'
+import { SignInButton } from '../../parts/sign-in-button.tsx'
+import { isReadToken, signIn } from '../../state/session.ts'
 import { ConnectionState } from './connection-state.tsx'
 import { openHelp } from './help-dialog.tsx'
 import { Navigation } from './navigation.tsx'
@@ -14,6 +15,7 @@ export function Header() {
       </p>
       {signIn.value === 'none' && <Navigation />}
       <ConnectionState />
+      {isReadToken.value && signIn.value === 'none' && <SignInButton />}
       <button
         type="button"
         class="quiet"
