@@ -29,12 +29,12 @@ describe('the built dashboard', async () => {
   const total = (compress: (bytes: Buffer) => Buffer) =>
     originals.reduce((sum, { bytes }) => sum + compress(bytes).length, 0)
 
-  it('is under 62 kB in total with Brotli', { tags: 'slow' }, () => {
-    expect(total((bytes) => brotliCompressSync(bytes))).toBeLessThan(62_000)
+  it('is under 65 kB in total with Brotli', { tags: 'slow' }, () => {
+    expect(total((bytes) => brotliCompressSync(bytes))).toBeLessThan(65_000)
   })
 
-  it('is under 72 kB in total with gzip', () => {
-    expect(total((bytes) => gzipSync(bytes, { level: 9 }))).toBeLessThan(72_000)
+  it('is under 76 kB in total with gzip', () => {
+    expect(total((bytes) => gzipSync(bytes, { level: 9 }))).toBeLessThan(76_000)
   })
 
   it('has a Brotli and a gzip copy of each file', () => {

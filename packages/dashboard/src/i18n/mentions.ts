@@ -1,12 +1,13 @@
 import { members } from '../state/members.ts'
 
 /**
- * Returns the other members and the IP addresses that one of the agent's English sentences names.
+ * Returns the other members and the addresses that one of the agent's English sentences names.
  * The agent has no separate field for them, and a translation must not lose them.
  */
 export function mentionsIn(text: string): string[] {
   const words = text.split(/[\s(),"]+/).map((word) => word.replace(/[.:;]$/, ''))
-  const isAddress = (word: string) => /^\d+(\.\d+){3}(:\d+)?$|^\[?[\da-f]*:[\da-f]*:/.test(word)
+  const isAddress = (word: string) =>
+    /^\d+(\.\d+){3}$|^[\w.-]+:\d+$|^\[?[\da-f]*:[\da-f]*:/.test(word)
   const isMember = (word: string) => members.value?.get(word)?.local === false
   return [...new Set(words.filter((word) => isAddress(word) || isMember(word)))].slice(0, 3)
 }

@@ -38,7 +38,8 @@ export function verdictWords(verdict: Verdict, self: string | undefined): Words 
  */
 function chineseWords({ code, members, steps, subject = '' }: Verdict, self: string | undefined) {
   // An unused key has the same code and subject as a wrong one, and only its steps differ.
-  if (steps[0]?.text.includes('during a key rotation')) return chineseVerdicts['unused-key']
+  if (steps.some(({ text }) => text.includes('during a key rotation')))
+    return chineseVerdicts['unused-key']
   const words = chineseVerdicts[`${code} ${subject}`]
   if (words !== undefined) return words
   if (code === 'degraded' && subject !== '') {

@@ -32,7 +32,7 @@ const warningCodes = new Set([
   ...Object.keys(refusalSentences),
   ...codesIn(
     'packages/memberlist/src/shell/events/events.ts',
-    /type WarningCode =.*?\n\n/gs,
+    /type WarningCode =.*?(\n\n|$)/gs,
     unionMember,
   ),
   ...codesIn('packages/kv/src/store.ts', /interface KvWarning .*?\n}/gs, unionMember)
@@ -92,6 +92,7 @@ describe('in Chinese,', () => {
       { host: '10.0.0.9', port: 7, text: '10.0.0.9 sent' },
       '10.0.0.9:7',
     ],
+    ['a host name with a port', { text: 'seed.local:7946: refused.' }, 'seed.local:7946'],
     ['the other members in its text', { text: 'web-1 lacks the keys of web-3.' }, 'web-3'],
   ])('a warning names %s', (_, fields, name) => {
     const event = { time: '', event: 'warning', code: 'checksum', ...fields }
