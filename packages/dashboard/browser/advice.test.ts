@@ -29,7 +29,7 @@ describe('in Chinese,', () => {
     await picture(page, 'wrong-key-zh')
     await visit(page, 'events')
     await page
-      .getByText(/未知的 gossip 密钥（涉及 127\.0\.0\.1[:\d]*）。请给双方配置相同的/)
+      .getByText(/未知的 gossip 密钥（涉及 127\.0\.0\.1）。请给双方配置相同的/)
       .first()
       .waitFor()
     await picture(page, 'warning-zh')

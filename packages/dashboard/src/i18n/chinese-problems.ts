@@ -58,6 +58,7 @@ export const chineseProblems: Readonly<Record<string, string>> = {
   ERR_REQUEST: badRequest,
   ERR_START: seeLog,
   ERR_TIMEOUT: '对方没有及时应答，请查看该成员的状态。',
+  ERR_TLS_REQUIRED: '此 Agent 只接受 HTTPS，请改用 https:// 访问。',
   ERR_TOO_LARGE: '内容太大，请缩小后重试。',
   ERR_UNKNOWN_MEMBER: '没有这个成员。',
   ERR_UNKNOWN_VERSION: '这次写入的同步记录已过期。',

@@ -1,7 +1,7 @@
 import { durationText } from '@hearsay/input/duration'
 import type { AgentEvent } from '../api/types.ts'
 import { eventDetail } from '../logic/event-filter.ts'
-import { formatAddress, formatBytes } from '../logic/format.ts'
+import { formatBytes } from '../logic/format.ts'
 import { allMembers } from '../state/members.ts'
 import { language } from '../state/preferences.ts'
 import { chineseWarnings } from './chinese-warnings.ts'
@@ -24,13 +24,13 @@ export function eventSentence(event: AgentEvent): string {
   return form === undefined ? detail : fill(form, valuesOf(event, detail))
 }
 
-/** Returns the members that a warning is about, or the address of a sender that is no member. */
+/** Returns the members that a warning is about, or the host of a sender that is no member. */
 function peersOf({ host, port }: AgentEvent, text: string): string[] {
   if (typeof host !== 'string') return mentionsIn(text)
   const member = allMembers.value.find((each) => each.host === host && each.port === port)
   if (member !== undefined) return [member.name]
-  const address = typeof port === 'number' ? formatAddress(host, port) : host
-  return [...new Set([...mentionsIn(text).filter((each) => !each.includes(host)), address])]
+  // The port is left out, because a TCP sender's is random.
+  return [...mentionsIn(text).filter((each) => !each.includes(host)), host]
 }
 
 const textOf = (value: unknown): string | undefined =>

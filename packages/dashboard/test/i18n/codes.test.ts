@@ -90,7 +90,7 @@ describe('in Chinese,', () => {
     [
       'a sender that is no member',
       { host: '10.0.0.9', port: 7, text: '10.0.0.9 sent' },
-      '10.0.0.9:7',
+      '10.0.0.9',
     ],
     ['a host name with a port', { text: 'seed.local:7946: refused.' }, 'seed.local:7946'],
     ['the other members in its text', { text: 'web-1 lacks the keys of web-3.' }, 'web-3'],
