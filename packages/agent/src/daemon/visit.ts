@@ -30,6 +30,7 @@ import { App } from './http/app.ts'
 import { PageFiles } from './http/page/page-files.ts'
 import { HttpServer } from './http/server/server.ts'
 import { createLog } from './logging/log.ts'
+import { drivers } from './network/drivers.ts'
 import { Keys } from './network/keys.ts'
 import { peersOf } from './network/links.ts'
 
@@ -192,7 +193,7 @@ async function join(
   if (discovery.by === 'nobody') throw new Error(`Discovery is off, because ${discovery.why}.`)
   const sources = sourcesOf(settings)
   if (typeof coordinator === 'string') {
-    const engine = await coordinatorFrom(coordinator)
+    const engine = await coordinatorFrom(coordinator, drivers)
     const connection = await engine.connect({ app, warn: () => {} })
     closes.push(() => connection.close())
     sources.push(connection.discovery)

@@ -6,6 +6,7 @@ import { addressText } from '../../configuration/address.ts'
 import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
 import { reasonOf, usageFailure } from '../../failure.ts'
 import type { Log } from '../logging/log.ts'
+import { drivers } from './drivers.ts'
 
 const LOOKUP_INTERVAL_MS = 5_000
 
@@ -16,7 +17,7 @@ export async function coordinatorOf({
 }: AgentConfiguration): Promise<Coordinator | undefined> {
   // The default file lists no processes, but the agent may share the application's environment.
   if (coordinator === undefined || namesDefaultFile(coordinator)) return undefined
-  if (label !== undefined) return coordinatorFrom(coordinator).catch(refuse)
+  if (label !== undefined) return coordinatorFrom(coordinator, drivers).catch(refuse)
   throw usageFailure('--coordinator needs --label, with the name of the application to find.')
 }
 
