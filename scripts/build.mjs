@@ -22,6 +22,8 @@ rmSync(page, { recursive: true, force: true })
 cpSync(join(root, 'packages/dashboard/dist'), page, { recursive: true, filter: () => true })
 const schemaIn = (name) => join(root, 'packages', name, 'scenario.schema.json')
 copyFileSync(schemaIn('simulator'), schemaIn('agent'))
+const units = join(root, 'packages/agent/systemd')
+cpSync(join(root, 'deploy/systemd'), units, { recursive: true, filter: () => true })
 for (const name of published) {
   for (const file of ['LICENSE', 'NOTICE']) {
     copyFileSync(join(root, file), join(root, 'packages', name, file))

@@ -72,7 +72,7 @@ async function serviceUnit() {
   const unit = join(scratch, 'hearsay.service')
   const text = readFileSync(join(root, 'deploy/systemd/hearsay.service'), 'utf8')
   // The command is not installed here; that it is there is what `verify` looks at, too.
-  writeFileSync(unit, text.replaceAll('/usr/local/bin/hearsay', process.execPath))
+  writeFileSync(unit, text.replace('ExecStart=hearsay', `ExecStart=${process.execPath}`))
   const verified = await run('systemd-analyze', ['verify', '--man=no', unit])
   const options = ['--offline=true', '--threshold=20', '--no-pager']
   const exposed = await run('systemd-analyze', ['security', ...options, unit])

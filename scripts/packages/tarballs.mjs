@@ -90,7 +90,9 @@ function deadLinks({ file, paths }, repository) {
 export function problemsOf({ name, version, file, size, paths }) {
   const manifest = readManifest(name)
   const { main, types = main, keywords = [], repository, publishConfig } = manifest
-  const wanted = ['README.md', 'LICENSE', 'NOTICE', 'package.json', main, types]
+  const units =
+    name === '@hearsay/cli' ? ['systemd/hearsay.service', 'systemd/agent.env.example'] : []
+  const wanted = ['README.md', 'LICENSE', 'NOTICE', 'package.json', main, types, ...units]
     .filter((path) => path !== undefined)
     .map((path) => path.replace('./', ''))
   const missing = wanted.filter((path) => !paths.includes(path))
