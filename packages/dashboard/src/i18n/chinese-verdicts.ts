@@ -191,6 +191,7 @@ export const chineseSteps: Readonly<Record<string, string>> = {
     '如果所有进程都在同一台机器上，设为 `sqlite` 即可。容器请用 `sqlite:PATH`，并把文件放在共享的卷上。',
   'If this is the demo, stop it and start it like this.':
     '如果运行的是演示集群，请先停止，再这样启动。',
+  'In a checkout, start the demo like this instead.': '在源码仓库里，请改用这条命令启动演示集群。',
   'Otherwise restart every agent with --kv go-example. Its store starts empty, so save the keys first.':
     '否则请加上 --kv go-example 重启所有 Agent。重启后存储是空的，请先导出键值。',
   'Load them into a new agent.': '将键值导入新节点。',

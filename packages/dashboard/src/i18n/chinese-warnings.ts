@@ -65,6 +65,6 @@ export const chineseWarnings: Readonly<Record<string, readonly [cause: string, a
   'kv-unsent': ['退出时，最近的写入还没有得到其他成员确认', '用原来的数据目录重启后会自动补发。'],
   'kv-wire': [
     '对方使用 Go 示例的协议，它的写入会被忽略',
-    '请加上 --kv go-example 启动所有 Agent（演示集群：npm start -- --kv go-example）。',
+    '请加上 --kv go-example 启动所有 Agent（演示集群：hearsay cluster --kv go-example 或 npm start -- --kv go-example）。',
   ],
 }

@@ -325,7 +325,8 @@ export const steps = {
     ),
   ],
   storeWire: (): Step[] => [
-    step('If this is the demo, stop it and start it like this.', 'npm start -- --kv go-example'),
+    step('If this is the demo, stop it and start it like this.', 'hearsay cluster --kv go-example'),
+    step('In a checkout, start the demo like this instead.', 'npm start -- --kv go-example'),
     step(
       'Otherwise restart every agent with --kv go-example. Its store starts empty, so save the keys first.',
       'hearsay kv export saved-DATE.ndjson',
