@@ -17,8 +17,8 @@ export {
   runJobs,
   runTasks,
   type Task,
-  workerFile,
 } from './pool/pool.ts'
+export { workerFile } from './pool/worker-file.ts'
 export { type Picture, type Report, reportHtml } from './report/html.ts'
 export { scenarioText } from './report/settings-section.ts'
 export { subjectOf, type Timeline, TimelineRecorder } from './report/timeline.ts'

@@ -4,6 +4,7 @@ import { calls } from '../calls.generated.ts'
 import type { RunSummary } from '../results/run-summary.ts'
 import type { Scenario } from '../scenario.ts'
 import type { FromWorker, ToWorker } from './messages.ts'
+import { poolProgram } from './pool-program.ts'
 
 export interface Job {
   readonly scenario: Scenario
@@ -43,7 +44,7 @@ export async function runJobs(
       seed,
     }),
   )
-  await runAll(workerFile('./worker', import.meta.url), messages, options, (job, message) => {
+  await runAll(poolProgram(), messages, options, (job, message) => {
     if (message.type === 'summary') options.onSummary(job, message.summary)
   })
 }
@@ -71,7 +72,7 @@ export async function runTasks<Outcome>(
 }
 
 async function runAll(
-  file: URL,
+  program: URL | string,
   messages: readonly { readonly id: number }[],
   { workers, signal, onProgress, heapMegabytes }: PoolOptions,
   done: (id: number, message: FromWorker) => void,
@@ -80,7 +81,7 @@ async function runAll(
   const shares = new Float64Array(messages.length)
   let next = 0
   const thread = async () => {
-    const worker = startWorker(file, stop, heapMegabytes)
+    const worker = startWorker(program, stop, heapMegabytes)
     try {
       while (next < messages.length && signal?.aborted !== true) {
         const id = next++
@@ -111,25 +112,18 @@ async function runAll(
 }
 
 /**
- * Returns the URL of a worker script relative to the calling module. The script has the caller's
- * extension: `.ts` in the source, or that of the built file.
- */
-export function workerFile(path: string, from: string): URL {
-  return new URL(`${path}${from.slice(from.lastIndexOf('.'))}`, from)
-}
-
-/**
  * Starts a worker thread. When running from source, the thread must also resolve our packages to
  * their sources.
  */
 function startWorker(
-  file: URL,
+  program: URL | string,
   stop: Int32Array<SharedArrayBuffer>,
   heapMegabytes?: number,
 ): Worker {
-  const isSource = file.href.endsWith('.ts')
+  const isSource = typeof program !== 'string' && program.href.endsWith('.ts')
   const typescript = new URL('../../../../scripts/typescript.mjs', import.meta.url).href
-  return new Worker(file, {
+  return new Worker(program, {
+    eval: typeof program === 'string',
     workerData: stop.buffer,
     ...(isSource ? { execArgv: ['--import', typescript] } : {}),
     ...(heapMegabytes === undefined

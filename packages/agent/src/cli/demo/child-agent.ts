@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
+import { isSea } from 'node:sea'
 import type { AgentEvent, MemberJson } from '../../contract/schemas.ts'
 
 export type Ready = Extract<AgentEvent, { event: 'ready' }>
@@ -38,7 +39,8 @@ export class ChildAgent {
     onEvent: (child: ChildAgent, event: AgentEvent) => void,
   ) {
     this.name = name
-    const program = [...process.execArgv, process.argv[1] ?? '']
+    // The executable has its program and Node's flags built in, and would take them for a command.
+    const program = isSea() ? [] : [...process.execArgv, process.argv[1] ?? '']
     const words = [...program, 'agent', '--name', name, '-o', 'ndjson', ...flags]
     this.process = spawn(process.execPath, words, {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],

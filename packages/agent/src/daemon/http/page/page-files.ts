@@ -1,8 +1,6 @@
 import { hash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, extname, join, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { extname, join, sep } from 'node:path'
 import type { RequestHead } from '../server/exchange.ts'
 import { entityTag, hasTag, Reply } from '../server/reply.ts'
 
@@ -28,6 +26,11 @@ const encodings: Readonly<Record<string, string>> = { '.br': 'br', '.gz': 'gzip'
 /** The variants of one file, by content encoding. The key `undefined` has the uncompressed file. */
 type PageFile = Map<string | undefined, { readonly bytes: Uint8Array; readonly tag: string }>
 
+type NamedFile = readonly [name: string, bytes: Uint8Array]
+
+/** The folder into which Vite has built the dashboard, which must exist, or that folder's files. */
+export type PageSource = string | readonly NamedFile[]
+
 /**
  * The built dashboard, kept in memory: a few hundred kB that never change while the agent runs.
  * Only the files found at startup are served, so no URL can reach another file.
@@ -36,21 +39,11 @@ export class PageFiles {
   /** The files by URL path, such as `/assets/index-4f2a.js`. `index.html` is at `/`. */
   private readonly files = new Map<string, PageFile>()
 
-  /**
-   * @param folder the folder into which Vite has built the dashboard. If it is given, it must
-   * exist. Without a folder, or without files in it, no dashboard is served.
-   */
-  constructor(folder: string | undefined) {
-    if (folder === undefined) return
-    // The types in a listing are no help: Windows calls every synced file and folder a link.
-    for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-      const path = join(folder, name)
-      if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) continue
-      const encoding = encodings[extname(path)]
-      const url = `/${name.split(sep).join('/')}`
-        .replace(/\.(br|gz)$/, '')
-        .replace(/^\/index\.html$/, '/')
-      const bytes = new Uint8Array(readFileSync(path))
+  /** Without a source, or without files in it, no dashboard is served. */
+  constructor(source: PageSource | undefined) {
+    for (const [name, bytes] of typeof source === 'string' ? filesIn(source) : (source ?? [])) {
+      const encoding = encodings[extname(name)]
+      const url = `/${name}`.replace(/\.(br|gz)$/, '').replace(/^\/index\.html$/, '/')
       const tag = hash('sha256', bytes, 'base64url').slice(0, 22)
       this.files.getOrInsert(url, new Map()).set(encoding, { bytes, tag })
     }
@@ -96,15 +89,9 @@ function accepts(header: string, encoding: string): boolean {
   })
 }
 
-/**
- * Returns the folder of the built dashboard, if there is one. In a source checkout it is in the
- * dashboard package, and in an installation it is in the agent's package.
- */
-export function builtPage(): string | undefined {
-  try {
-    return dirname(createRequire(import.meta.url).resolve('@hearsay/dashboard/page/index.html'))
-  } catch {
-    const installed = fileURLToPath(new URL('./page', import.meta.url))
-    return existsSync(installed) ? installed : undefined
-  }
+function filesIn(folder: string): NamedFile[] {
+  // The types in a listing are no help: Windows calls every synced file and folder a link.
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => statSync(join(folder, name), { throwIfNoEntry: false })?.isFile() === true)
+    .map((name) => [name.replaceAll(sep, '/'), new Uint8Array(readFileSync(join(folder, name)))])
 }

@@ -1,0 +1,1 @@
+export function buildDashboard(options?: { readonly force?: boolean }): Promise<void>
