@@ -148,6 +148,7 @@ export default tseslint.config(
       '**/node_modules/**',
       '**/*.js',
       '**/*.mjs',
+      '**/*.cjs',
       '**/*.d.ts',
       '**/*.d.mts',
       // Programs of users, which have types of their own.

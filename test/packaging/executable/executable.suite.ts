@@ -100,7 +100,7 @@ it('every command works, with three agents that keep their keys on disk', async 
 
   await tryMembers(shell, second)
   await tryStore(shell, second)
-  await tryApplication(shell, { ...env, HEARSAY_JOIN: first.gossip })
+  await tryApplication(shell, { ...env, HEARSAY_JOIN: first.gossip, HEARSAY_BIND: '127.0.0.1:0' })
   await tryGossipKeys(shell)
   await tryTools(shell)
   await tryDemo(shell)
@@ -157,7 +157,7 @@ async function tryApplication({ hearsay, start }: Shell, env: Environment): Prom
       .objects('chat', { open: () => ({ touch: () => true }) })
       .get('lobby')
       .touch()
-    await cluster.limiter('logins', { limit: 5, windowMs: 600_000 }).consume('ada')
+    await cluster.limiter('logins', { limit: 5, windowMs: 600_000 }).take('ada')
     await cluster.map('flags').set('checkout', true)
     cluster.handle('double', (number: number) => number * 2)
     cluster.topic('orders').subscribe(() => {})
