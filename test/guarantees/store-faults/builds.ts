@@ -1,5 +1,6 @@
-// Loads the store's real code, of this checkout or of the last release, with the file system and
-// LevelDB replaced. Nothing in the product knows of it.
+// Loads the store's real code, of this checkout or of the last release, on the disks of virtual
+// processes. The last release gets models of the file system and of LevelDB. This checkout gets real
+// files and the real SQLite, behind wrappers that add the faults. Nothing in the product knows of it.
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -13,6 +14,10 @@ import { sources } from '../../../scripts/typescript-hooks.mjs'
 import { LAST_RELEASE } from '../../compatibility/upgrade/release.ts'
 import { fileSystem, fileSystemPromises } from './disk/file-system.ts'
 import { VirtualLevel } from './disk/level.ts'
+import { Mount } from './disk/mount.ts'
+import { realFileSystem } from './disk/real-files.ts'
+import { FaultyDatabase } from './disk/sqlite.ts'
+import { workerFor } from './disk/thread.ts'
 import { currentProcess } from './scheduler.ts'
 
 export type Build = typeof Internal & {
@@ -33,17 +38,19 @@ const virtualTurns: Mutation = [
   "return require('node:timers/promises').setImmediate()",
 ]
 
-export async function loadBuilds(): Promise<Builds> {
-  const [today, release] = await Promise.all([load(root), load(sourcesOf(LAST_RELEASE.commit))])
-  return { today, release }
+let lastRelease: Promise<Build> | undefined
+
+export function loadBuilds(): Promise<Builds> {
+  return loadMutant([])
 }
 
 /** A fault to plant in this checkout's store: the first text in the file is replaced by the second. */
 export type Mutation = readonly [file: string, from: string, to: string]
 
 export async function loadMutant(mutations: readonly Mutation[]): Promise<Builds> {
-  const mutant = await load(root, mutations)
-  return { today: mutant, release: mutant }
+  lastRelease ??= load(sourcesOf(LAST_RELEASE.commit))
+  const [today, release] = await Promise.all([load(root, mutations), lastRelease])
+  return { today, release }
 }
 
 function sourcesOf(commit: string): string {
@@ -93,34 +100,55 @@ async function load(checkout: string, mutations: readonly Mutation[] = []): Prom
     },
     load: (name) => modules.get(name),
   }
-  const { output } = await build({
-    input: 'entry',
-    platform: 'node',
-    plugins: [plugin],
-    tsconfig: false,
-    transform: { target: 'node26' },
-    write: false,
-    output: { format: 'cjs', codeSplitting: false },
-  })
-  const exports = {}
-  const globals = {
-    exports,
-    require: virtualRequire,
-    VirtualLevel,
-    Date: VirtualDate,
-    process: virtualProcess,
+  const compile = async (input: string): Promise<(globals: object) => unknown> => {
+    const { output } = await build({
+      input,
+      platform: 'node',
+      plugins: [plugin],
+      tsconfig: false,
+      transform: { target: 'node26' },
+      write: false,
+      output: { format: 'cjs', codeSplitting: false },
+    })
+    let run: ReturnType<typeof compileFunction> | undefined
+    return (given) => {
+      const __filename = join(checkout, 'kv')
+      const globals = { exports: {}, __filename, VirtualLevel, Date: VirtualDate, ...given }
+      run ??= compileFunction(output[0].code, Object.keys(globals), { filename: __filename })
+      Reflect.apply(run, undefined, Object.values(globals))
+      return globals.exports
+    }
   }
-  const run = compileFunction(output[0].code, Object.keys(globals), { filename: `${checkout}/kv` })
-  Reflect.apply(run, undefined, Object.values(globals))
-  return exports as Build
+  const main = await compile('entry')
+  if (checkout !== root) return main(withModules(MODELS)) as Build
+  const thread = await compile(join(root, 'packages/kv/src/storage/thread/worker.ts'))
+  const Worker = workerFor((threads, timers) => {
+    thread({ ...timers, ...withModules({ ...REAL, 'node:worker_threads': threads }) })
+  })
+  const built = main(
+    withModules({ ...REAL, 'node:worker_threads': { ...require('node:worker_threads'), Worker } }),
+  ) as Build
+  return {
+    ...built,
+    openStorage: () => built.openStorage(join(new Mount(currentProcess()).path, 'kv')),
+  }
 }
 
-function virtualRequire(name: string): unknown {
-  if (name === 'node:fs') return fileSystem
-  if (name === 'node:timers/promises') {
-    return { setImmediate: () => currentProcess().operate('pause', () => undefined) }
-  }
-  return name === 'node:fs/promises' ? fileSystemPromises : require(name)
+const timers = { setImmediate: () => currentProcess().operate('pause', () => undefined) }
+const MODELS = {
+  'node:fs': fileSystem,
+  'node:fs/promises': fileSystemPromises,
+  'node:timers/promises': timers,
+}
+const REAL = {
+  'node:fs': realFileSystem,
+  'node:sqlite': { DatabaseSync: FaultyDatabase },
+  'node:timers/promises': timers,
+}
+
+function withModules(replaced: Readonly<Record<string, unknown>>): object {
+  const value = (name: string): unknown => replaced[name] ?? require(name)
+  return { require: value, process: Object.create(virtualProcess, { getBuiltinModule: { value } }) }
 }
 
 /** The storage names folders after the time and the process id. */
@@ -135,7 +163,7 @@ class VirtualDate extends Date {
 }
 
 const reservations = new WeakMap<object, unknown>()
-const virtualProcess: unknown = Object.create(process, {
+const virtualProcess: object = Object.create(process, {
   pid: { get: () => currentProcess().id },
   // Each process has its own list of the directories that it has open.
   [Symbol.for('hearsay.directories')]: {

@@ -42,16 +42,18 @@ export class Cluster {
   start(member: Member, start: Start): void {
     if (member.process !== undefined) return
     const { world } = member
-    const { disk, version, isNoticed, diesAt } = start
+    const { disk, isNoticed, diesAt } = start
+    if (member.kind === 'agent' && disk !== 'own') {
+      this.checker.lostData(member)
+      member.changeDisk(disk, this.members)
+    }
+    // A member can go back to the last release only with an empty disk or an old backup.
+    const version = member.disk.hasNewerFormat ? 'today' : start.version
     const process = new MemberProcess(++this.processes, member, version)
     member.process = process
     member.log(
       `starts (${version}${member.kind === 'agent' ? `, disk: ${disk}` : ''}${isNoticed ? '' : ', unnoticed'})`,
     )
-    if (member.kind === 'agent' && disk !== 'own') {
-      this.checker.lostData(member)
-      member.changeDisk(disk, this.members)
-    }
     const again = { ...start, disk: 'own', diesAt: diesAt.slice(1), afterMs: 50 } as const
     const open = async (): Promise<void> => {
       if (member.hasFormat1) await this.rewriteData(member)

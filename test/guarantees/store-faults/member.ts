@@ -48,7 +48,7 @@ export class Member {
     this.world = world
     this.name = NAMES[index]
     this.kind = plan.kinds[index]
-    this.disk = new Disk(plan.isInSmallParts ? 5 : 10_000)
+    this.disk = new Disk(index, plan.isInSmallParts ? 5 : 10_000)
     this.random = new Generator(plan.seed, 'member', index)
     const used = (): number => this.process?.driver?.replica.state.bytes ?? 0
     this.memory = {
@@ -162,6 +162,10 @@ export class MemberProcess implements VirtualProcess {
 
   after(delayMs: number, task: () => void): void {
     this.member.world.scheduler.after(delayMs, this, task)
+  }
+
+  reach(name: string): void {
+    this.member.reached('disk', name)
   }
 
   operate<Result>(name: string, operation: () => Result): Promise<Result> {

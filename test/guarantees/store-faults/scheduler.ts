@@ -7,7 +7,11 @@ export interface VirtualProcess {
   /** The process stands still until then. Its steps run afterwards, in their order. */
   readonly pausedUntil: number
   readonly disk: Disk
+  readonly runtime: { readonly clock: { now(): number } }
   wallNow(): number
+  after(delayMs: number, task: () => void): void
+  /** Announces a disk operation within a step. The process can die at it. */
+  reach(name: string): void
   /** Runs a disk operation a moment later. The process can die before it, or before it returns. */
   operate<Result>(name: string, operation: () => Result): Promise<Result>
 }

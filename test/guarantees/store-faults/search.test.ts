@@ -1,7 +1,8 @@
 // @module-tag simulation
-import { beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type Builds, loadBuilds, loadMutant, type Mutation } from './builds.ts'
 import { drawConditionalPlan } from './conditional/plan.ts'
+import { removeMounts } from './disk/mount.ts'
 import { EXCUSED, GUARDED, STALE_COPY } from './pinned.ts'
 import { drawPlan, type Fault } from './plan.ts'
 import { runPlan } from './run.ts'
@@ -10,6 +11,7 @@ let builds: Builds
 beforeAll(async () => {
   builds = await loadBuilds()
 })
+afterAll(removeMounts)
 
 const believesPeers: Mutation = [
   'replica/long-absence.ts',

@@ -15,6 +15,13 @@ export interface File {
 
 export type Folder = Map<string, File | Folder>
 
+/** A real directory that holds the disk's data for one process. */
+export interface Mounted {
+  readonly isInUse: boolean
+  read(): Folder
+  close(): void
+}
+
 export const DATA = '/data/kv'
 
 export function newFile(fields: Partial<File> = {}): File {
@@ -34,27 +41,39 @@ export function systemError(code: string, text: string, path: string): Error {
 
 /** The files of one machine. Changes of folders reach the disk in order, as with a journal. */
 export class Disk {
-  /** `full` refuses a write. `sync` also does, but a batch of LevelDB has reached its log by then. */
+  /** `full` refuses a write. `sync` also does, but a commit has reached its log by then. */
   failure: 'full' | 'sync' | undefined
   /** How many records LevelDB reads at a time. With few, a small store takes many steps. */
   readonly partSize: number
+  /** Tells the disks of one run apart. */
+  readonly number: number
+  mounted: Mounted | undefined
   private readonly root: Folder = new Map()
 
-  constructor(partSize: number) {
+  constructor(number: number, partSize: number) {
+    this.number = number
     this.partSize = partSize
     this.root.set('dev', new Map([['shm', new Map()]]))
     this.replaceData(new Map())
   }
 
+  /** Whether the last release refuses the data. */
+  get hasNewerFormat(): boolean {
+    const format = this.find(`${DATA}/format`) as File | undefined
+    return Number.parseInt(format?.text ?? '', 10) > 2
+  }
+
   copyOfData(): Folder {
-    return copyOf(this.folder('/data'))
+    return this.mounted?.read() ?? copyOf(this.folder('/data'))
   }
 
   replaceData(data: Folder): void {
+    this.mounted?.close()
+    this.mounted = undefined
     this.root.set('data', copyOf(data))
   }
 
-  losePower(folder = this.root): void {
+  losePower(folder = this.currentRoot()): void {
     for (const node of folder.values()) {
       if (node instanceof Map) this.losePower(node)
       else {
@@ -66,7 +85,7 @@ export class Disk {
   }
 
   find(path: string): File | Folder | undefined {
-    let node: File | Folder | undefined = this.root
+    let node: File | Folder | undefined = this.currentRoot()
     for (const name of path.split('/')) {
       if (name !== '') node = node instanceof Map ? node.get(name) : undefined
     }
@@ -105,6 +124,11 @@ export class Disk {
     throw this.failure === 'full'
       ? systemError('ENOSPC', 'no space left on device', path)
       : systemError('EIO', 'i/o error', path)
+  }
+
+  private currentRoot(): Folder {
+    if (this.mounted?.isInUse === false) this.replaceData(this.mounted.read())
+    return this.root
   }
 }
 

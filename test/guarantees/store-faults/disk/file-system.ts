@@ -1,4 +1,4 @@
-// The calls of `node:fs` that the storage makes, on the disk of the calling process.
+// The calls of `node:fs` that the last release makes, on the disk of the calling process.
 import { currentProcess } from '../scheduler.ts'
 import { type Disk, type File, newFile, systemError } from './disk.ts'
 

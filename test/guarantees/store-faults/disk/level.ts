@@ -1,6 +1,7 @@
-// A model of LevelDB's files, with its awkward sides. Opening turns the log into a table and removes
-// the log. A log that lacks batches, or a table with a changed byte, is read without an error. An
-// unreadable table fails a scan only at its end. Without `CURRENT`, opening discards all tables.
+// A model of LevelDB's files, in which the last release stores its data, with their awkward sides.
+// Opening turns the log into a table and removes the log. A log that lacks batches, or a table with a
+// changed byte, is read without an error. An unreadable table fails a scan only at its end. Without
+// `CURRENT`, opening discards all tables.
 import { dirname } from 'node:path/posix'
 import { currentProcess } from '../scheduler.ts'
 import { type Change, type Disk, type File, type Folder, newFile } from './disk.ts'
@@ -159,7 +160,7 @@ export function fileIn(folder: Folder, name: string): File {
   return folder.get(name) as File
 }
 
-function manifestOf(folder: Folder): Manifest {
+export function manifestOf(folder: Folder): Manifest {
   if (!folder.has('CURRENT')) return { tables: [], log: '' }
   const { text, isUnreadable } = fileIn(folder, 'CURRENT')
   if (isUnreadable) throw corruption('CURRENT file does not end with newline')
