@@ -62,7 +62,6 @@ export const STALE_COPY = plan([stop(c), evict, start(c), start(b), wait(120_000
 const deploys = Array.from({ length: FEW_ORIGINS + 2 }, () => deploy).flat()
 const twenty = Array.from({ length: 20 }, (_, index) => put(a, `k${index}`))
 const empty = { disk: 'empty', version: 'today', isNoticed: false, diesAt: [], afterMs: 0 } as const
-const damaged = { ...empty, disk: 'gap in the log', afterMs: 3_000 } as const
 
 /** Situations that few seeds reach. Each fails without the guard that is there for it. */
 // biome-ignore format: a line for each phase of a plan
@@ -112,7 +111,7 @@ export const EXCUSED: Readonly<Record<Exclude<Excuse, 'late fetch'>, Plan>> = {
   'unread clock': plan([
     stop(b), wait(8_000), { do: 'start', member: b, version: 'today', disk: 'own', isNoticed: false, diesAt: [] },
     put(a, 'k0', 2_000), wait(2_500), clock(b, -20_000), put(b),
-  ], { seed: 8 }),
+  ], { seed: 9 }),
   'new history': plan([
     stop(b), remove(a), put(a, 'k1', 30 * DAY_MS), skip(),
     clock(a, 365 * DAY_MS), skip(70_000), clock(a, 0), wait(),
@@ -126,11 +125,12 @@ export const EXCUSED: Readonly<Record<Exclude<Excuse, 'late fetch'>, Plan>> = {
     put(a, 'k1'), wait(), put(a), wait(20), remove(b), skipAtOnce, skipAtOnce,
     wait(15_000), put(a), wait(120_000), missDeletion,
   ], { delayMs: 500 }),
-  // The log loses the record that undid the deletion. By then, `b` counts the deletion as seen.
+  // The deletion stays in the log, because the full disk takes no record that would undo it. By the
+  // restart, `b` counts the deletion as seen.
   'refused deletion': plan([
-    { do: 'fail', member: a, how: 'sync', after: 0, ms: 4_000 }, remove(a), wait(14_000),
-    put(c, 'k1'), { do: 'stop', member: a, how: 'close', at: { event: 'message', count: 1 }, back: damaged },
-    stop(b), wait(14_000), skip(),
+    { do: 'fail', member: a, how: 'sync', after: 0, ms: 100 }, remove(a), wait(200),
+    { do: 'fail', member: a, how: 'full', after: 0, ms: 14_000 }, wait(14_000),
+    stop(a), stop(b), wait(), start(a), skip(),
   ], { kinds: ['agent', 'agent', 'agent'] }),
   // A full member drops the key, but cannot add the history that has the deletion.
   'second hand': plan([

@@ -99,7 +99,6 @@ it('two new members do not take their copies for complete if the source died in 
 })
 
 it.for([
-  ['refused deletion', 208_211_897, false],
   ['second hand', 20_821_244, true],
   ['late fetch', 208_205_494, false],
 ] as const)(

@@ -93,6 +93,7 @@ const calls = {
   rmSync,
   unlinkSync: rmSync,
   writeFileSync,
+  appendFileSync: (path: string, data: Uint8Array): void => writeFileSync(path, data, { flag: 'a' }),
   writeSync: changing(fs.writeSync),
   ftruncateSync: changing(fs.ftruncateSync),
   truncateSync: changing(fs.truncateSync),
