@@ -26,7 +26,8 @@ export function damage(disk: Disk, kind: Damage, random: Generator): void {
   const folder = disk.find(`${DATA}/entries`)
   if (!(folder instanceof Map)) return
   if (kind === 'broken witness') {
-    if (disk.find(`${DATA}/confirmed`) !== undefined) disk.file(`${DATA}/confirmed`).text = 'garbage'
+    if (disk.find(`${DATA}/confirmed`) !== undefined)
+      disk.file(`${DATA}/confirmed`).text = 'garbage'
   } else if (folder.has(DATABASE)) damageSqlite(folder, kind, random)
   else damageLevel(folder, kind, random)
 }

@@ -85,6 +85,7 @@ const calls = {
   statSync: fs.statSync,
   fstatSync: fs.fstatSync,
   lstatSync: fs.lstatSync,
+  realpathSync: fs.realpathSync,
   readSync: fs.readSync,
   chmodSync: fs.chmodSync,
   openSync,
@@ -93,7 +94,8 @@ const calls = {
   rmSync,
   unlinkSync: rmSync,
   writeFileSync,
-  appendFileSync: (path: string, data: Uint8Array): void => writeFileSync(path, data, { flag: 'a' }),
+  appendFileSync: (path: string, data: Uint8Array): void =>
+    writeFileSync(path, data, { flag: 'a' }),
   writeSync: changing(fs.writeSync),
   ftruncateSync: changing(fs.ftruncateSync),
   truncateSync: changing(fs.truncateSync),
