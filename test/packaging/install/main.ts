@@ -43,13 +43,13 @@ function newProject(): string {
 
 function packagesInReadme(folder: string): string[] {
   const readme = readFileSync(join(root, 'packages', folder, 'README.md'), 'utf8')
-  const words = /^npm install .*\.tgz.*$/m.exec(readme)?.[0].match(/dist\/\S+|\S+@\S+/g)
+  const words = /^npm install .*\.tgz.*$/m.exec(readme)?.[0].match(/dist\/\S+/g)
   assert.ok(words, `packages/${folder}/README.md has no line "npm install ….tgz"`)
-  return words.map((word) => (word.startsWith('dist/') ? join(root, word) : word))
+  return words.map((word) => join(root, word))
 }
 
-function flagInReadme(name: string, folder = 'agent'): string {
-  const readme = readFileSync(join(root, 'packages', folder, 'README.md'), 'utf8')
+function flagInReadme(name: string): string {
+  const readme = readFileSync(join(root, 'packages/agent/README.md'), 'utf8')
   return new RegExp(`--${name}=[\\w-]+`).exec(readme)[0]
 }
 
@@ -59,9 +59,7 @@ for (const [installer, install] of Object.entries(installers)) {
     if (isShort !== ((name === 'hearsay' || bin !== undefined) && installer === 'pnpm')) continue
     await test(`${name} installs with ${installer}`, async (context) => {
       const project = newProject()
-      const hasLevelDb = bin !== undefined || folder === 'kv'
-      const flags = installer === 'pnpm' && hasLevelDb ? [flagInReadme('allow-build', folder)] : []
-      await run(project, [...install, ...flags, ...packagesInReadme(folder)])
+      await run(project, [...install, ...packagesInReadme(folder)])
       if (name === 'hearsay') await readmeProgramWorks(context, project, [node])
       if (bin === undefined) {
         await run(project, [node, '--input-type=module', '--eval', `import '${name}'`])

@@ -1,5 +1,5 @@
 // The packed packages in other people's build tools and processes.
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -27,13 +27,13 @@ beforeAll(async () => {
 })
 
 describe('every entry point works', () => {
-  const works = `${entryPoints.length} entry points, heard hello`
+  const works = `${entryPoints.length} entry points, heard hello, kept a key`
 
   it.for([
     'esbuild esm',
     'esbuild esm production',
-    'esbuild cjs production',
-    ...variants('vite', 'webpack'),
+    'esbuild cjs production minified',
+    ...variants('vite', 'vite minified', 'esbuild esm minified', 'webpack', 'webpack minified'),
   ])('bundled by %s', async (words) => {
     const bundler = words.split(' ')
     const output = join(project, `built-${bundler.join('-')}`)
@@ -61,17 +61,8 @@ describe('every entry point works', () => {
     const names = entryPoints.filter((name) => name !== 'hearsay/nestjs')
     writeFileSync(join(project, 'entries.json'), JSON.stringify(names))
     const report = await inProject(tool('jest/bin/jest.js'), '--json', '--testTimeout=120000')
-    expect(JSON.parse(report)).toMatchObject({ numPassedTests: names.length + 1 })
+    expect(JSON.parse(report)).toMatchObject({ numPassedTests: names.length + 2 })
   })
-})
-
-it.for([
-  ['is in the bundle', [], 'mark classic-level as external'],
-  ['is external but missing', ['classic-level'], 'npm install classic-level'],
-] as const)('a bundled store says what to do if classic-level %s', async ([, external, advice]) => {
-  const output = join(project, 'built-store')
-  await inProject('bundle-store.js', output, ...external)
-  expect(await run([node, 'main.cjs'], { cwd: deploy(output) })).toContain(advice)
 })
 
 describe('a process', () => {
@@ -148,6 +139,15 @@ describe('a process', () => {
     const results = await Promise.all(both.map((each) => each.printed(/^won /)))
     expect(results.sort()).toEqual(['won false', 'won true'])
     expect(both.map(({ stderr }) => stderr).join()).not.toContain('hearsay:')
+  })
+
+  it("keeps a store on disk under Node's permission model, with the manual's flags", async () => {
+    const page = readFileSync(join(root, 'docs/guides/toolchains.md'), 'utf8')
+    const [flags] = /(?<=`)--allow-worker [^`]*data[^`]*/.exec(page)
+    const program = "import('./store.js').then((s) => s.storeAndReopen('data')).then(console.log)"
+    const command = `exec "$0" --permission --allow-fs-read=. ${flags} --no-warnings --eval "$1"`
+    rmSync(join(project, 'data'), { recursive: true, force: true })
+    expect(await run(['sh', '-c', command, node, program], { cwd: project })).toBe('kept')
   })
 
   it('names the flags that it lacks for the temporary folder', async () => {
