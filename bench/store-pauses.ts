@@ -1,4 +1,4 @@
-// How long a write to a nearly full store can take while its files are compacted, beside etcd.
+// How long a write to a nearly full store can take while its files are cleaned, beside etcd.
 //   npm run bench -- store-pauses
 //   npm run bench -- store-pauses --valueKiB 4 --seconds 60
 import { join } from 'node:path'

@@ -1,11 +1,11 @@
 import { statfsSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { buildLastRelease, buildRelease } from '../../compatibility/upgrade/release.ts'
+import { buildRelease } from '../../compatibility/upgrade/release.ts'
 import { hearsayOf, startAgent } from '../../support/index.ts'
 import { Backend } from '../store/clients.ts'
-import { mountVolume } from './volume.ts'
+import { mountVolume, resizeVolume } from './volume.ts'
 
-/** 54 MiB of values. With much less, LevelDB removes the dead values by itself. */
+/** 54 MiB of values. With much less, release 0.9 removes the dead values by itself. */
 const KEPT = 108
 const keyOf = (number: number): string => `/v1/kv/events/${String(number).padStart(6, '0')}`
 const valueFor = (number: number): string => String(number).padEnd(512 * 1_024, '.')
@@ -31,7 +31,7 @@ async function expectKeysBefore(url: string, end: number): Promise<void> {
   expect((await backend.send({ path: keyOf(end - KEPT - 1) })).status).toBe(404)
 }
 
-it('an agent recovers a volume that release 0.9 has filled with obsolete values, and keeps every key', async () => {
+it('an agent serves every key from a volume that release 0.9 has filled, and migrates them once it has the room that it names', async () => {
   const volume = mountVolume(128)
   const flags = ['--name', 'only', '--data-dir', `${volume}/data`, '--kv-max-bytes', '64MiB']
   const hearsay = hearsayOf(await buildRelease('ecd77583'))
@@ -43,13 +43,19 @@ it('an agent recovers a volume that release 0.9 has filled with obsolete values,
 
   const agent = await startAgent(flags)
   await expectKeysBefore(agent.url, refused)
+  const refusal = await new Backend(agent.url).send({ method: 'PUT', path: keyOf(refused) })
+  expect(refusal.status).toBe(507)
+  const neededMiB = Number(/needs (\d+) MiB/.exec(refusal.body)[1])
+  resizeVolume(volume, 128 + neededMiB)
+  await expect.poll(() => writeUntil(agent.url, refused, refused + 1)).toBe(refused + 1)
+
+  resizeVolume(volume, 128)
   // The current values and these writes together are more than the volume holds.
   const end = refused + 150
-  expect(await writeUntil(agent.url, refused, end)).toBe(end)
+  expect(await writeUntil(agent.url, refused + 1, end)).toBe(end)
   expect(await agent.stop()).toBe(0)
 
-  // An operator can still go back to the last release.
-  const again = await startAgent(flags, { hearsay: hearsayOf(await buildLastRelease()) })
+  const again = await startAgent(flags)
   await expectKeysBefore(again.url, end)
   expect(again.output).not.toContain('damaged')
 })

@@ -15,7 +15,6 @@ const [KIB, MIB] = [2 ** 10, 2 ** 20]
 const PERIODS = 12
 const small = { valueBytes: 100, limitBytes: 512 * KIB, liveBytes: 256 * KIB }
 const medium = { valueBytes: 4 * KIB, limitBytes: 8 * MIB, liveBytes: 4 * MIB }
-// LevelDB keeps a smaller store in its first levels, where it removes dead values by itself.
 const large = { valueBytes: 128 * KIB, limitBytes: 64 * MIB, liveBytes: 54 * MIB }
 
 const allShapes = KEYS.flatMap((keys) =>
@@ -33,7 +32,7 @@ interface Usage {
 
 /** The most that each figure may reach in the last third of the run, given the middle third. */
 const allowed: Record<keyof Usage, (middle: number) => number> = {
-  // The files grow and shrink between compactions.
+  // The files grow and shrink as the store cleans them.
   filesMiB: (middle) => 1.3 * middle + 8,
   heapMiB: (middle) => middle + 2,
   // Each client's connection may be open, or may have been closed while it was idle.

@@ -11,6 +11,10 @@ export function mountVolume(sizeMiB: number): string {
   return volume
 }
 
+export function resizeVolume(volume: string, sizeMiB: number): void {
+  execFileSync('mount', ['-o', `remount,size=${sizeMiB}m`, volume])
+}
+
 /** The size of all files in a folder and its subfolders. */
 export function bytesIn(folder: string): number {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })

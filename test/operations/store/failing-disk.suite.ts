@@ -1,5 +1,5 @@
-// Makes each file operation of an opening or a repair fail in turn, or kills the process there. CI
-// tries every operation only where one error hits an ordinary start, and `--all` does so everywhere.
+// Makes each file operation of an opening, a repair or a write fail in turn, or kills the process there.
+// CI tries every operation only where one error hits an ordinary start, and `--all` does so everywhere.
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { installDebian, run, temporaryFolder } from '../../support/index.ts'
@@ -11,19 +11,19 @@ const situations = [
   'a first start',
   'a restart',
   'a start after a power failure',
-  'a reopening',
-  'a flipped bit in a table',
+  'a failed sync',
+  'a flipped bit in the database',
   'a flipped bit in the log',
-  'a missing CURRENT',
+  'a broken header of the log',
 ]
 /** An `error` fails one operation. An `outage` fails all later ones too, and `full` all later writes. */
 const faults = ['error', 'outage', 'full', 'kill']
 const all = situations.flatMap((situation) => faults.map((fault) => [situation, fault, 1]))
 const quick = [
   ['a start after a power failure', 'error', 1],
-  ['a reopening', 'outage', 7],
-  ['a flipped bit in a table', 'full', 13],
-  ['a missing CURRENT', 'kill', 47],
+  ['a failed sync', 'outage', 1],
+  ['a flipped bit in the database', 'full', 5],
+  ['a broken header of the log', 'kill', 11],
 ]
 
 it.each(IS_ALL ? all : quick)(
