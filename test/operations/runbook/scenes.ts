@@ -95,8 +95,9 @@ export function scenesIn(
       code: 'store',
       strike: async () => {
         member.disk.fill()
-        // A small write may still fit into a file that is there.
-        await member.api.call('PUT', '/v1/kv/large', 10_000, Buffer.alloc(1 << 20))
+        // Small writes reuse the space of the write-ahead log. A value from another member that is
+        // larger than that log stays unsaved, so the store goes on refusing writes.
+        await world.member('db-2').api.call('PUT', '/v1/kv/large', 10_000, Buffer.alloc(8 << 20))
       },
       lines: [
         'hearsay doctor',
