@@ -24,11 +24,13 @@ const answersEarly: Mutation = [
   'await this.stored()',
   'this.stored().catch(() => {})',
 ]
+const skipsSync: Mutation = ['storage/thread/rows.ts', 'synchronous = FULL', 'synchronous = OFF']
 
 it.for<[string, Mutation, Fault, string]>([
   ['believes a peer that has lost keys', believesPeers, 'lost-entries', 'lost'],
   ['accepts a value that it has seen deleted', acceptsDeleted, 'eviction', 'returned'],
   ['acknowledges a write before it is stored', answersEarly, 'damage', 'lost'],
+  ['does not sync its writes', skipsSync, 'restart', 'lost'],
 ])('the fault search finds a violation in a store that %s', async ([, mutation, fault, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawPlan(seed, { versions: 'today', faults: [fault] })

@@ -26,17 +26,31 @@ const quick = [
   ['a broken header of the log', 'kill', 11],
 ]
 
+async function runWithFaults(program: string, ...words: string[]) {
+  const library = join(temporaryFolder(), 'failing-disk.so')
+  const gcc = await installDebian('gcc')
+  await run([gcc, '-shared', '-fPIC', '-o', library, fixture('failing-disk.c'), '-ldl'])
+  const env = { LD_PRELOAD: library, UV_USE_IO_URING: '0' }
+  return JSON.parse(
+    await run([process.execPath, fixture(program), mountVolume(64), ...words], { env }),
+  )
+}
+
 it.each(IS_ALL ? all : quick)(
   'a storage keeps every readable key through %s, wherever the fault "%s" strikes',
   async (...given) => {
-    const library = join(temporaryFolder(), 'failing-disk.so')
-    const gcc = await installDebian('gcc')
-    await run([gcc, '-shared', '-fPIC', '-o', library, fixture('failing-disk.c'), '-ldl'])
-    const command = [process.execPath, fixture('sweep.mjs'), mountVolume(64), ...given.map(String)]
-    const env = { LD_PRELOAD: library, UV_USE_IO_URING: '0' }
-    const result = JSON.parse(await run(command, { env }))
+    const result = await runWithFaults('sweep.mjs', ...given.map(String))
     expect(result.problems).toEqual([])
     expect(result.faults).toBeGreaterThan(5)
   },
   600_000,
 )
+
+it('a storage keeps exactly its acknowledged writes if syncs fail while it cleans its files', async () => {
+  const { failedSyncs, refusals, damage, found, expected } =
+    await runWithFaults('failing-syncs.mjs')
+  expect({ damage, found }).toEqual({ damage: undefined, found: expected })
+  expect(refusals).toBeGreaterThan(0)
+  // The other failures have hit the cleaning.
+  expect(failedSyncs).toBeGreaterThan(refusals)
+})
