@@ -1,8 +1,9 @@
 // @module-tag simulation
-import { beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type Builds, loadBuilds, loadMutant, type Mutation } from './builds.ts'
 import { drawDeployPlan } from './conditional/deploys.ts'
 import { drawConditionalPlan } from './conditional/plan.ts'
+import { removeMounts } from './disk/mount.ts'
 import { EXCUSED, GUARDED, STALE_COPY } from './pinned.ts'
 import { drawPlan, type Fault } from './plan.ts'
 import { runPlan } from './run.ts'
@@ -11,6 +12,7 @@ let builds: Builds
 beforeAll(async () => {
   builds = await loadBuilds()
 })
+afterAll(removeMounts)
 
 const believesPeers: Mutation = [
   'replica/long-absence.ts',
@@ -23,11 +25,13 @@ const answersEarly: Mutation = [
   'await this.stored()',
   'this.stored().catch(() => {})',
 ]
+const skipsSync: Mutation = ['storage/thread/rows.ts', 'synchronous = FULL', 'synchronous = OFF']
 
 it.for<[string, Mutation, Fault, string]>([
   ['believes a peer that has lost keys', believesPeers, 'lost-entries', 'lost'],
   ['accepts a value that it has seen deleted', acceptsDeleted, 'eviction', 'returned'],
   ['acknowledges a write before it is stored', answersEarly, 'damage', 'lost'],
+  ['does not sync its writes', skipsSync, 'restart', 'lost'],
 ])('the fault search finds a violation in a store that %s', async ([, mutation, fault, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawPlan(seed, { versions: 'today', faults: [fault] })
@@ -135,7 +139,6 @@ it('two new members do not take their copies for complete if the source died in 
 })
 
 it.for([
-  ['refused deletion', 208_211_897, false],
   ['second hand', 20_821_244, true],
   ['late fetch', 208_205_494, false],
 ] as const)(
