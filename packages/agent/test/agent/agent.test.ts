@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { encodeMessage } from '../../../serf/src/wire/messages.ts'
+import { encodeKeyResponse } from '../../../serf/src/wire/payloads.ts'
 import type { AgentEvent } from '../../src/contract/schemas.ts'
 import { Agent } from '../../src/daemon/agent.ts'
 import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
@@ -215,7 +216,7 @@ describe('An agent', () => {
   })
 })
 
-test("An agent without --serf emits no event for Serf's queries about gossip keys", () => {
+test("An agent without --serf emits no event for Serf's queries and replies about gossip keys", () => {
   const { agent, list, told } = agentOf()
   agent.announceReady('a', 'b')
   const source = { host: '127.0.0.1', port: 1, name: 'bob' }
@@ -224,7 +225,10 @@ test("An agent without --serf emits no event for Serf's queries about gossip key
   const [secret, other] = ['_serf_install-key', 'load'].map((name) =>
     Buffer.from(encodeMessage({ ...query, ...flags, name })),
   )
-  for (const bytes of [secret, other, Buffer.from('_serf_')]) {
+  const payload = encodeKeyResponse({ ok: true, message: '', keys: ['a2V5'], primary: 'a2V5' })
+  const reply = encodeMessage({ type: 'reply', time: 1, id: 1, from: 'amy', ack: false, payload })
+  const relayed = encodeMessage({ type: 'relay', to: source, reply })
+  for (const bytes of [secret, reply, relayed, other, Buffer.from('_serf_')]) {
     list.tell({ type: 'message', bytes, via: 'packet', host: '127.0.0.1', port: 1 })
   }
   const messages = JSON.stringify(told().filter(({ event }) => event === 'message'))
