@@ -83,6 +83,12 @@ describe('The outcome of a change', () => {
     expect((await failureOf('map get prices a', at)).message).toBe('No.')
   })
 
+  test('is known if the agent did not get the whole request in time', async () => {
+    const problem = { code: 'ERR_TIMEOUT', detail: 'Too slow.' }
+    const { at } = await serverAt((_, response) => answer(response, 408, problem))
+    expect((await failureOf('kv put a b', at)).message).toBe('Too slow.')
+  })
+
   test('is known if a proxy refuses the request', async () => {
     const { at } = await serverAt((_, response) => response.writeHead(403).end())
     expect((await failureOf('kv put a b', at)).code).toBe('ERR_UNREACHABLE')
