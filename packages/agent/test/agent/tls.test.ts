@@ -1,6 +1,7 @@
 // @module-tag slow
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { withClientFlags } from '../../src/cli/commands/suggested-commands.ts'
@@ -13,6 +14,14 @@ import { certificate } from '../fakes/certificate.ts'
 import { eventually, started } from './started.ts'
 
 const flagsOf = ({ certFile, keyFile }) => ['--http-tls-cert', certFile, '--http-tls-key', keyFile]
+/** Returns the flags for a certificate, after one of its files got other content. */
+const saved = (file, contentOf) => (own) => {
+  writeFileSync(own[file], contentOf(own))
+  return flagsOf(own)
+}
+const der = ({ cert }) => new X509Certificate(cert).raw
+const encrypted = ({ key }) =>
+  createPrivateKey(key).export({ type: 'pkcs8', format: 'pem', cipher: 'aes256', passphrase: 'p' })
 
 describe('An agent with a certificate', () => {
   test('serves commands that have --ca-file, and prints its https:// URL', async () => {
@@ -41,7 +50,17 @@ describe('An agent with a certificate', () => {
   test.for([
     ['has no key', (own) => flagsOf(own).slice(0, 2), 'needs both'],
     ['is missing', (own) => flagsOf({ ...own, certFile: `${own.certFile}x` }), 'ENOENT'],
-    ['is the key', (own) => flagsOf({ ...own, certFile: own.keyFile }), 'cannot be read as a PEM'],
+    [
+      'is the key',
+      (own) => flagsOf({ ...own, certFile: own.keyFile }),
+      'holds a private key instead',
+    ],
+    ['is given as the key', saved('keyFile', ({ cert }) => cert), 'holds a certificate instead'],
+    ['is in DER format', saved('certFile', der), 'no certificate in PEM format'],
+    ['has an empty key', saved('keyFile', () => ''), 'no private key in PEM format'],
+    ['is cut off', saved('certFile', ({ cert }) => cert.slice(0, 100)), 'damaged'],
+    ['has an encrypted key', saved('keyFile', encrypted), 'has a passphrase'],
+    ['is last in its chain', saved('certFile', ({ cert }) => certificate().cert + cert), 'begin'],
     ['has another key', (own) => flagsOf({ ...own, keyFile: certificate().keyFile }), 'not belong'],
     ['has expired', () => flagsOf(certificate({ until: 2001 })), 'expired on Jan  1 00:00:00 2001'],
     [
@@ -88,9 +107,11 @@ describe('A command', () => {
   })
 
   test.for(['members', 'doctor'])('%s refuses a --ca-file without a certificate', async (name) => {
-    const { keyFile } = certificate()
+    const { cert, certFile, keyFile } = certificate()
+    writeFileSync(certFile, der({ cert }))
     for (const [file, text] of [
       [keyFile, 'has no certificate'],
+      [certFile, 'has no certificate in PEM format'],
       [`${keyFile}x`, 'no such file'],
     ]) {
       const { exitCode, failure } = await run([name, '--ca-file', file])

@@ -7,16 +7,17 @@ import { asUsage, CommandFailure, exitCodes, systemCode, usageFailure } from '..
  */
 export async function trustOf(caFile: string | undefined): Promise<{ readonly ca?: string }> {
   if (caFile === undefined) return {}
-  // OpenSSL skips a PEM block that follows a byte order mark.
-  const ca = asUsage(() => decodeText(readInputFile(caFile), caFile)).replaceAll('\uFEFF', '')
+  const bytes = asUsage(() => readInputFile(caFile))
   const { X509Certificate } = await import('node:crypto')
   try {
-    // Node itself ignores such a file, and would then blame the agent's certificate.
+    // OpenSSL skips a PEM block that follows a byte order mark.
+    const ca = decodeText(bytes, caFile).replaceAll('\uFEFF', '')
+    // Node ignores a file without a certificate, and would then blame the agent's certificate.
     new X509Certificate(ca)
+    return { ca }
   } catch {
     throw usageFailure(`The file of --ca-file, ${caFile}, has no certificate in PEM format.`)
   }
-  return { ca }
 }
 
 /** Explains why the agent's certificate was refused. Returns undefined for any other error. */
@@ -41,5 +42,8 @@ export function certificateFailure(
   if (!/^UNABLE_TO_|SELF_SIGNED|^CERT_SIGNATURE/.test(code)) return undefined
   const signer =
     caFile === undefined ? 'an authority that Node trusts' : `an authority in ${caFile}`
-  return failure(`is not signed by ${signer}`, "Give its authority's certificate with --ca-file.")
+  return failure(
+    `is not signed by ${signer}`,
+    "Give the root certificate with --ca-file. The agent's --http-tls-cert must include any intermediate certificates.",
+  )
 }

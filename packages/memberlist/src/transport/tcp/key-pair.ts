@@ -30,7 +30,11 @@ export async function loadKeyPair({ certFile, keyFile }: KeyPairFiles): Promise<
   if (expiresAt < Date.now()) throw refusal(`expired on ${leaf.validTo}`)
   if (Date.parse(leaf.validFrom) > Date.now())
     throw refusal(`is not valid before ${leaf.validFrom}`)
-  if (!leaf.checkPrivateKey(privateKey)) throw refusal(`does not belong to the key ${keyFile}`)
+  if (!leaf.checkPrivateKey(privateKey)) {
+    const isChain = cert.split('-----BEGIN CERTIFICATE').length > 2
+    const order = isChain ? ", or its chain does not begin with that key's certificate" : ''
+    throw refusal(`does not belong to the key ${keyFile}${order}`)
+  }
   return { cert, key, expiresAt }
 }
 
@@ -59,14 +63,28 @@ export async function readPem<Parsed>(
       data: { file: path },
       cause: path === file ? cause : undefined,
     })
+  let pem: string | undefined
   try {
-    const pem = await readText(file)
+    pem = await readText(file)
     if (pem !== undefined) return [pem, parse(pem)]
   } catch (cause) {
     if (cause instanceof MemberlistError) throw cause
-    throw refusal(`cannot be read as a PEM file: ${systemCode(cause)}`, cause)
+    const why = pem === undefined ? systemCode(cause) : whyUnreadable(pem, what === 'key')
+    throw refusal(`cannot be read: ${why}`, cause)
   }
   throw refusal(`is larger than the limit of ${MAX_PEM_MIB} MiB`)
+}
+
+/** Names the mistake in a file that OpenSSL refused, since OpenSSL's error codes do not. */
+function whyUnreadable(pem: string, expectsKey: boolean): string {
+  const hasKey = pem.includes('PRIVATE KEY-----')
+  const hasCertificate = pem.includes('CERTIFICATE-----')
+  if (expectsKey && pem.includes('ENCRYPTED'))
+    return 'it has a passphrase, which `openssl pkey` can remove'
+  if (expectsKey ? hasKey : hasCertificate) return 'its PEM text is damaged'
+  if (hasKey) return 'it holds a private key instead'
+  if (hasCertificate) return 'it holds a certificate instead'
+  return `it holds no ${expectsKey ? 'private key' : 'certificate'} in PEM format`
 }
 
 /**
