@@ -2,7 +2,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { appendFileSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:https'
+import { request as plainRequest } from 'node:http'
+import { createServer, request } from 'node:https'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { withClientFlags } from '../../src/cli/commands/suggested-commands.ts'
 import { readBaseUrl } from '../../src/configuration/common-flags.ts'
@@ -45,6 +46,27 @@ describe('An agent with a certificate', () => {
     expect((await command('members')).failure.message).toBe(
       'This agent serves its API over TLS, so its URL begins with https://, not http://.',
     )
+  })
+
+  test('keeps the connection until the body of a refused write has arrived', async () => {
+    const own = certificate()
+    const { http } = await started(['--in-memory', '--read-token', 'r', ...flagsOf(own)])
+    async function refusal(send, url, headers, body?) {
+      const all = { authorization: 'Bearer r', connection: 'close', ...headers }
+      const options = { method: 'PUT', agent: false, ca: own.cert, headers: all }
+      const outgoing = send(`${url}/v1/kv/a`, options)
+      if (body === undefined) outgoing.flushHeaders()
+      else outgoing.end(body)
+      const [response] = await once(outgoing, 'response')
+      outgoing.on('error', () => {}).destroy()
+      return [response.statusCode, response.headers.connection]
+    }
+    for (const headers of [{ 'content-length': 1_000_000 }, { 'transfer-encoding': 'chunked' }]) {
+      expect(await refusal(plainRequest, `http://${http}`, headers)).toEqual([400, 'keep-alive'])
+      expect(await refusal(request, `https://${http}`, headers)).toEqual([403, 'keep-alive'])
+    }
+    expect(await refusal(request, `https://${http}`, {}, '')).toEqual([403, 'close'])
+    expect(await refusal(request, `https://${http}`, {}, 'v')).toEqual([403, 'close'])
   })
 
   test.for([

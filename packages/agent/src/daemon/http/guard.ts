@@ -62,7 +62,7 @@ export function accessHeaders(
 export function refusePlainHttp(exchange: HttpExchange): void {
   if (exchange.isEncrypted || isHealthCheck(exchange)) return
   const text = 'This agent serves its API over TLS, so its URL begins with https://, not http://.'
-  throw new HttpProblem('ERR_TLS_REQUIRED', text, { headers: { connection: 'close' } })
+  throw new HttpProblem('ERR_TLS_REQUIRED', text)
 }
 
 export function isHealthCheck({ method, path }: RequestHead): boolean {

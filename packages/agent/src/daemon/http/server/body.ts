@@ -117,6 +117,15 @@ function received(
   })
 }
 
+/** Lets a client read a refusal that comes before its body has arrived, as for a wrong token. */
+export function discardRest(exchange: HttpExchange): void {
+  const { incoming, outgoing } = exchange
+  const { headers } = incoming
+  const hasBody = 'transfer-encoding' in headers || Number(headers['content-length']) > 0
+  // Node itself drops the body if the connection stays open.
+  if (hasBody && !incoming.complete && !outgoing.shouldKeepAlive) discard(exchange)
+}
+
 const discardMs = 2_000
 
 /**
