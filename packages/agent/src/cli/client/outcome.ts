@@ -21,7 +21,7 @@ export class UnknownOutcome extends CommandFailure {
   }
 }
 
-/** A signal has ended the wait for such a request. The signal decides the exit code. */
+/** A signal has ended the wait for the answer to a change. The signal decides the exit code. */
 export class AbandonedChange extends Error {
   constructor() {
     super(`The wait for the agent's answer was aborted. ${mayTakeEffect}`)

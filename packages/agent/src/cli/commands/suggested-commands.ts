@@ -4,8 +4,8 @@ import type { ViewJson } from '../../contract/diagnosis-schemas.ts'
 import type { Invocation } from './command.ts'
 
 /**
- * Adds the user's `--http`, `--config` and `--ca-file` to the commands that the agent suggests, so that
- * they reach the same agent. The agent cannot do this, because it does not know how the client
+ * Adds the user's `--http`, `--config` and `--ca-file` to the commands that the agent suggests, so
+ * that they reach the same agent. The agent cannot do this, because it does not know how the client
  * reached it.
  */
 export function withClientFlags(

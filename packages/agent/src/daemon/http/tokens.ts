@@ -24,7 +24,7 @@ export class Tokens {
     )
   }
 
-  /** Any token closes the API. A limited token would be pointless if no token allowed more. */
+  /** Whether requests need a token. A limited one counts, or its holder could just omit it. */
   get areRequired(): boolean {
     return this.digests.length > 0
   }
