@@ -37,6 +37,11 @@ export class ReplicaHandover {
   private readonly request: number
   private readonly onEnd: (isComplete: boolean) => void
   private readonly prefix: string
+  /**
+   * Sending a write with a later stamp is no progress. In a busy cluster, a full peer keeps fetching
+   * new values, so the handover would never stall.
+   */
+  private readonly latestStampMs: number
   private leaves: number[]
   /** The announced writes that the peer has not confirmed, by digest. */
   private readonly window = new Map<number, Write>()
@@ -58,12 +63,14 @@ export class ReplicaHandover {
     this.peer = peer
     this.request = FIRST_HANDOVER_REQUEST + core.random(2 ** 32)
     this.progressAt = core.at.now
+    this.latestStampMs = core.time + core.settings.maxSkewMs
     this.leaves = allLeaves()
   }
 
   round(): void {
     const { at, settings, state } = this.core
-    if (this.core.writesUnderWay(this.peer.name).length > 0) this.progressed()
+    const underWay = this.core.writesUnderWay(this.peer.name)
+    if (underWay.some(({ ms }) => ms <= this.latestStampMs)) this.progressed()
     const idleMs = at.now - this.progressAt
     if (idleMs > SILENCE_MS && this.peer.sum === state.entries.total) this.end(true)
     else if (this.hasStalled(idleMs)) this.end(false)

@@ -68,6 +68,17 @@ describe('Handing over the store to a peer before leaving', () => {
     },
   )
 
+  test('gives up on a full peer that keeps fetching new values', { tags: 'slow' }, () => {
+    const { world, from, to, handOver } = onlyCopy(1, 70_000)
+    to.replica.state.memory = { room: 0, tombstones: Infinity }
+    from.stalledMs = () => 0
+    world.heal()
+    world.network.change({ delayMs: [300, 310] })
+    let ms = 0
+    const keepWriting = () => ms++ % 200 === 0 && from.write(`new${ms}`, new Uint8Array(70_000))
+    expect(handOver(keepWriting).isComplete).toBe(false)
+  })
+
   test('gives up after five seconds if its own disk hangs, although other data moves', () => {
     const { world, from, to, handOver } = onlyCopy(1, 100_000)
     from.stalledMs = () => 0
