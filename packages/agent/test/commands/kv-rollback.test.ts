@@ -196,6 +196,22 @@ describe('hearsay kv import --prune', () => {
     expect(expiries).toEqual([Date.parse(later), undefined, Date.parse(later)])
   })
 
+  test("judges by the agent's clock whether a saved value has expired", async () => {
+    const { file, restore } = await agentWith({ key: '0' })
+    // A value of this size is sent in a request of its own.
+    const value = Buffer.alloc(1_048_576)
+    const { lines } = partOf([{ key: 'key', value, expiresAt: '2020-01-01T00:00:00Z' }])
+    writeFileSync(file, headerLine() + lines + lastLine(1, { prefix: '', complete: true }))
+    const methods = new Set()
+    const onCall = ({ method }, reply) => {
+      methods.add(method)
+      reply.setHeader('date', 'Tue, 31 Dec 2019 23:00:00 GMT')
+    }
+    const { stdout } = await restore(['--prune'], { onCall })
+    expect(JSON.parse(stdout)).toMatchObject({ changed: ['key'], deleted: [], expired: 0 })
+    expect([...methods]).toEqual(['GET', 'PUT'])
+  })
+
   test.each([
     [{ ttlMs: 3_600_000 }, 0],
     [{}, 1],

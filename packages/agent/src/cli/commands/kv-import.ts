@@ -109,22 +109,21 @@ async function overwrite({ client, io, output, values }: Invocation, backup: Bac
 
 /** Compares the store with the whole backup, and then changes only the keys that differ. */
 async function rollBack(invocation: Invocation, backup: BackupReader, prune: boolean) {
-  const { io, output, resolved, values } = invocation
+  const { client, io, output, resolved, values } = invocation
   const given = resolved.origins.prefix.source === 'flag' ? values.prefix : undefined
   const wanted = new Map<string, string>()
-  let expired = 0
+  const expiries = new Map<string, string>()
   await withProgress(io, 'Checking the file', async () => {
     await backup.check((line) => {
       const entry = decodeEntry(line)
-      // An entry that has expired counts as absent, so a later write of its key is pruned.
-      if (entry.expiresAt !== undefined && Date.parse(entry.expiresAt) <= Date.now()) expired++
-      else wanted.set(entry.key, fingerprint(entry))
+      wanted.set(entry.key, fingerprint(entry))
+      if (entry.expiresAt !== undefined) expiries.set(entry.key, entry.expiresAt)
     })
     if (prune) checkPrunable(backup.coverage, given)
     if (prune && values.prefix !== given && values.prefix !== backup.coverage?.prefix)
       throw unclearPrefix(invocation, 'the backup covers another prefix')
     // An agent that came back empty exports no keys, and believes that its export is complete.
-    if (wanted.size + expired === 0 && (prune || backup.others > 0)) throw noKeys(given)
+    if (wanted.size === 0 && (prune || backup.others > 0)) throw noKeys(given)
   }).catch((error: unknown) => {
     throw withOutcome(error, nothing)
   })
@@ -134,7 +133,13 @@ async function rollBack(invocation: Invocation, backup: BackupReader, prune: boo
       yield batch.filter((line) => isDue(decodeEntry(line).key))
   }
   const options = { prefix, prune, dryRun: values.dryRun }
-  const result = await reconcile(invocation, options, () => ({ wanted, lines }))
+  const inFile = wanted.size
+  const result = await reconcile(invocation, options, () => {
+    // An entry that has expired counts as absent, so a later write of its key is pruned.
+    for (const [key, expiresAt] of expiries) if (client.hasPassed(expiresAt)) wanted.delete(key)
+    return { wanted, lines }
+  })
+  const expired = inFile - wanted.size
   output.answer({ ...result, expired }, [
     ...resultLines(result),
     ...(expired > 0 ? [`Keys in the file that have expired: ${expired}.`] : []),
