@@ -23,7 +23,7 @@ const ownProblems = {
   ],
   ERR_HANDOVER: [
     502,
-    'Start the agent again with its --data-dir, so that the copy can finish. If it had none, check the keys, and import a backup.',
+    'Start the agent again with its --data-dir, so that the copy can finish. If it had none, check the keys, and import a backup. If the other member is full, raise its size limit first.',
   ],
   ERR_HEADER: [
     400,

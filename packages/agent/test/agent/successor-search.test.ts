@@ -43,3 +43,19 @@ test.each([
     expect(await search.stranded({ holders, unfinished: ['copying'] })).toEqual(stranded)
   },
 )
+
+test.each([
+  ['is not stranded', undefined, []],
+  ['is stranded if it is back', true, ['copying']],
+])('A member that crashes during the handover %s', async (_, stays, stranded) => {
+  const list = new FakeMemberlist()
+  const search = new SuccessorSearch({
+    list,
+    store: { wire: 'native', stats: () => ({ bytes: 1 }) },
+    peers: { ask: async () => stays, answer: () => {} },
+    isLeaving: () => true,
+  })
+  await search.run()
+  for (const listener of list.internal.crashListeners) listener('copying')
+  expect(await search.stranded({ holders: [], unfinished: ['copying'] })).toEqual(stranded)
+})

@@ -21,7 +21,6 @@ async function survivor({ data, peers = 'bc', failed = peers, crashed = '' } = {
   await store.put('config/a', 'old')
   const listed = (name, state) => (name < 'a' ? memberOf(name, { state }) : peer(name, state))
   const list = new FakeMemberlist([...peers].map((name) => listed(name, 'alive')))
-  list.internal.crashListeners = new Set()
   const follower = new MemberFollower(list, store.driver.touch, '')
   list.on('event', (event) => follower.onEvent(event))
   data?.saveMembers(list.members)

@@ -55,6 +55,7 @@ export class FakeMemberlist implements AgentMemberlist {
   leaving: Promise<void> = Promise.resolve()
   joinErrors: { readonly address: string; readonly error: MemberlistError }[] = []
   readonly internal: AgentMemberlist['internal'] = {
+    crashListeners: new Set(),
     reconnect: async () => true,
     forget: () => [],
     search: async () => {},

@@ -33,6 +33,8 @@ export class SuccessorSearch {
    * and none has replied that it is leaving.
    */
   private readonly mayStay = new Set<string>()
+  /** The members whose end the crash watch has seen since `run` began. */
+  private readonly crashed = new Set<string>()
 
   constructor(parts: Parts) {
     const { isLeaving, list, peers } = parts
@@ -50,6 +52,7 @@ export class SuccessorSearch {
    */
   async run(): Promise<void> {
     const { list, store } = this.parts
+    list.internal.crashListeners.add((name) => this.crashed.add(name))
     const { bytes, peers } = store.stats()
     // Skip the search if there are no keys, or if we have peers that use the Go example's protocol.
     // Those peers cannot be asked whether they will keep running.
@@ -60,7 +63,8 @@ export class SuccessorSearch {
 
   /**
    * Returns the members that keep running with an unfinished copy, unless another member that keeps
-   * running can give them the rest. As in `isLast`, a member that does not reply counts as staying.
+   * running can give them the rest. A member that does not reply counts as staying, unless it has
+   * crashed.
    */
   async stranded({ holders, unfinished }: Handover): Promise<readonly string[]> {
     if (unfinished.length === 0 || this.parts.store.stats().bytes === 0) return []
@@ -93,7 +97,7 @@ export class SuccessorSearch {
   private readonly staying = async (names: readonly string[]): Promise<string[]> => {
     const ask = (name: string) => this.parts.peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)
     const answers = await Promise.all(names.slice(0, MAX_MEMBERS).map(ask))
-    return names.filter((_, index) => answers[index] !== false)
+    return names.filter((name, index) => (answers[index] ?? !this.crashed.has(name)) !== false)
   }
 
   private holders(): Member[] {

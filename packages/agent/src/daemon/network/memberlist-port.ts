@@ -24,7 +24,10 @@ export type AgentMemberlist = Pick<
   | 'stats'
   | 'updateMeta'
 > & {
-  readonly internal: Pick<Internals, 'findMismatch' | 'forget' | 'reconnect' | 'search'> &
+  readonly internal: Pick<
+    Internals,
+    'crashListeners' | 'findMismatch' | 'forget' | 'reconnect' | 'search'
+  > &
     Partial<Pick<Internals, 'addressProblem' | 'isCertificateExpired'>>
   on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
 }
