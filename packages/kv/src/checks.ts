@@ -68,7 +68,8 @@ export function checkWriteOptions(options: WriteOptions) {
  * @throws KvError ERR_KV_OPTION
  */
 export function checkVersionGiven(options: WriteOptions): WriteOptions {
-  if (!('ifVersion' in options) || typeof options.ifVersion === 'string') return options
+  // `keys.map(store.delete, store)` passes an index in place of the options.
+  if (typeof options.ifVersion === 'string' || !('ifVersion' in Object(options))) return options
   if (options.ifVersion === undefined && options.ifAbsent === true) return options
   throw new KvError(
     'ERR_KV_OPTION',

@@ -190,7 +190,7 @@ describe('hearsay leave', () => {
   test('gives up on an agent that answers nothing', async () => {
     const { at } = await strangerAt()
     const { failure } = await run(['leave', '--http', at, '--timeout', '20ms'])
-    expect(failure).toMatchObject({ exitCode: 3, code: 'ERR_UNREACHABLE' })
+    expect(failure).toMatchObject({ exitCode: 3, code: 'ERR_OUTCOME_UNKNOWN' })
   })
 })
 
