@@ -58,6 +58,10 @@ describe('A running store', () => {
     expect(touch.answer.isInTouch).toBe(true)
   })
 
+  it('does not lose a failed member that had no store', () => {
+    expect(losing('', 'x').answer).toMatchObject({ isInTouch: true, missing: [] })
+  })
+
   it('does not forget a store that it lists', () => {
     const touch = listing('b')
     expect(touch.forget('b')).toBe(false)

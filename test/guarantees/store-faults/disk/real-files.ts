@@ -109,7 +109,7 @@ const calls = {
     // The ids of virtual processes mean nothing to the real system.
     if (path.startsWith('/proc')) throw systemError('ENOENT', 'no such file or directory', path)
     operation(`read ${path}`)
-    return fs.readFileSync(path, encoding)
+    return fs.readFileSync(path, { encoding })
   },
   mkdirSync(path: string, options?: fs.MakeDirectoryOptions): void {
     writing(`create ${path}`)
