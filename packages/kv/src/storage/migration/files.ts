@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { namesIn } from '../thread/old-files.ts'
 import { Cursor } from './bytes.ts'
 import { recordsIn } from './logs.ts'
+import { hasIntactBlock } from './tables.ts'
 
 /** The fields of a manifest by tag, as a letter for each number (n) and each run of bytes (b). */
 const FIELDS = ['', 'b', 'n', 'n', 'n', 'nb', 'nn', 'nnnbb', '', 'n']
@@ -41,6 +42,13 @@ export function filesIn(folder: string): Files {
     possible: files.filter((file) => !(file.isReplaced && hasAllTables)).map(({ path }) => path),
     lastSequence,
   }
+}
+
+/** Whether the manifest lists a table of which nothing can be read. */
+export function lacksTable(folder: string): boolean {
+  const pathOf = (table: number): string => join(folder, `${String(table).padStart(6, '0')}.ldb`)
+  const tables = [...readManifest(folder).sizes.keys()]
+  return tables.some((table) => !hasIntactBlock(readOrEmpty(pathOf(table))))
 }
 
 function readManifest(folder: string) {

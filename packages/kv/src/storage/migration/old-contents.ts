@@ -31,6 +31,8 @@ export class OldContents implements Contents {
   readonly meta = new Map<string, Uint8Array>()
   count = 0
   liveBytes = 0
+  /** The highest of LevelDB's sequence numbers in the intact blocks. `sequence` counts writes instead. */
+  highestSequence = 0
   private sum = 0
   private ledger: Buffer = Buffer.alloc(LEDGER_BYTES)
   private readonly paths: readonly string[]
@@ -49,13 +51,14 @@ export class OldContents implements Contents {
       this.checksums.push(0)
       this.sizes.push(0)
       if (version.isIntact) {
-        lastSequence = Math.max(lastSequence, version.sequence)
+        this.highestSequence = Math.max(this.highestSequence, version.sequence)
         this.consider(numbers, number, version)
       } else doubtful.set(number, version)
     }
     // A record's checksum does not cover its sequence number, so damage can make it seem the newest.
+    const plausible = Math.max(lastSequence, this.highestSequence)
     for (const [number, version] of doubtful) {
-      const sequence = version.sequence > lastSequence ? 0 : version.sequence
+      const sequence = version.sequence > plausible ? 0 : version.sequence
       this.consider(numbers, number, { ...version, sequence })
     }
   }

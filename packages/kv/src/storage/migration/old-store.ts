@@ -29,7 +29,7 @@ import {
 } from '../thread/replacement.ts'
 import { databaseIn } from '../thread/rows.ts'
 import { readConfirmed } from '../thread/witness.ts'
-import { dataFiles, filesIn } from './files.ts'
+import { dataFiles, filesIn, lacksTable } from './files.ts'
 import { OldContents } from './old-contents.ts'
 
 const LAST_OLD_FORMAT = 2
@@ -98,6 +98,11 @@ export class OldStore {
     if (!contents.matchesLedger) contents = new OldContents(listed, lastSequence)
     if (!contents.matchesLedger) throw new Damage('records are missing from it')
     checkSequence(contents.sequence, newest)
+    // Without the newest table, the rest matches an older ledger, and the witness may be behind too.
+    // The manifest's number alone proves no loss, because a failed write also raises it.
+    if (contents.highestSequence < lastSequence && lacksTable(this.folder)) {
+      throw new Damage('one of its tables is lost')
+    }
     return contents
   }
 

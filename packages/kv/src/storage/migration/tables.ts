@@ -31,6 +31,10 @@ export function* versionsInTable(table: Buffer): Generator<Version> {
   }
 }
 
+export function hasIntactBlock(table: Buffer): boolean {
+  return dataBlocks(table).some(({ isIntact }) => isIntact)
+}
+
 function* dataBlocks(table: Buffer): Generator<Block> {
   const footer = new Cursor(table.subarray(-FOOTER_BYTES))
   const [, , start, length] = Array.from({ length: 4 }, () => footer.number())

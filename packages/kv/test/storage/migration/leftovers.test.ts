@@ -1,6 +1,8 @@
 // @module-tag slow
+import { Buffer } from 'node:buffer'
 import { execFileSync } from 'node:child_process'
 import fs, {
+  appendFileSync,
   cpSync,
   mkdirSync,
   readdirSync,
@@ -15,6 +17,8 @@ import { syncBuiltinESMExports } from 'node:module'
 import { basename, join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { ON_SOURCES } from '../../../../../test/support/process.ts'
+import { crc32c, masked } from '../../../src/storage/migration/bytes.ts'
+import { filesIn } from '../../../src/storage/migration/files.ts'
 import { temporaryDirectory } from '../contents.ts'
 import { copyOf, OldDirectory, start } from './old-directory.ts'
 
@@ -116,6 +120,16 @@ describe('An old directory opens whole', () => {
     expect(start(old.path)).toEqual({ records: old.records })
   })
 
+  test('if its manifest has counted a write that failed', async () => {
+    const old = await oldDirectory()
+    // This whole record of two bytes sets the last sequence number to 100.
+    const edit = Buffer.from([0, 0, 0, 0, 2, 0, 1, 4, 100])
+    edit.writeUInt32LE(masked(crc32c(edit, 6, edit.length)))
+    appendFileSync(old.files('MANIFEST')[0], edit)
+    expect(filesIn(old.entries).lastSequence).toBe(100)
+    expect(start(old.path)).toEqual({ records: old.records })
+  })
+
   test('if a table has lost its index', async () => {
     const old = await oldDirectory()
     const [table] = old.files('.ldb')
@@ -152,6 +166,17 @@ describe('A damaged old directory', () => {
     const { records, damage } = start(old.path)
     expect(records).toEqual({ ea: 'first a', ec: '1', ed: '1' })
     expect([damage.kept, readdirSync(damage.movedTo).sort()]).toEqual([3, names])
+  })
+
+  test.each([
+    ['is missing', (table: string) => rmSync(table)],
+    ['has only zeros', (table: string) => writeFileSync(table, readFileSync(table).fill(0))],
+  ])('is reported without the witness too, if its newest table %s', async (_, harm) => {
+    const old = await oldDirectory()
+    await old.write([])
+    rmSync(join(old.path, 'confirmed'))
+    harm(old.files('.ldb')[2])
+    expect(start(old.path)).toEqual(repaired({ ea: 'second a', ec: '1' }))
   })
 
   test('gives the other files if the disk cannot read one', async () => {
