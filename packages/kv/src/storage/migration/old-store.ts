@@ -8,7 +8,7 @@
 // nothing. The folder is never renamed, because it may be a link to another disk, or a mount point.
 import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
-import { diskIsFull, makeDirectory, removeAll, syncDirectory } from '../disk.ts'
+import { diskIsFull, makeDirectory, removeAll, sizeOf, syncDirectory } from '../disk.ts'
 import { checkFormat, markFormat, writeFormat } from '../format.ts'
 import type { FileLock } from '../lock.ts'
 import {
@@ -56,7 +56,7 @@ export class OldStore {
 
   /** Whether the store's records are in LevelDB's files. */
   get isCurrent(): boolean {
-    const isReplaced = checkFormat(this.directory) && existsSync(databaseIn(this.path))
+    const isReplaced = checkFormat(this.directory) && sizeOf(databaseIn(this.path)) > 0
     return !isReplaced && dataFiles(this.folder).length > 0
   }
 

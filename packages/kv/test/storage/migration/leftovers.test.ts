@@ -92,6 +92,14 @@ describe('An old directory opens whole', () => {
     expect(start(old.path)).toEqual({ records: old.records })
   })
 
+  test('if the format is current, but the new database is an empty file', async () => {
+    const { path, entries, records } = await oldDirectory()
+    writeFileSync(join(path, 'format'), '3\n')
+    writeFileSync(join(entries, 'store.db'), '')
+    rmSync(join(path, 'confirmed'))
+    expect(start(path)).toEqual({ records })
+  })
+
   test('if an interrupted start has lost a log that its snapshot still has', async () => {
     const old = await oldDirectory()
     const snapshot = `${old.entries}.opening-abc`
