@@ -27,7 +27,8 @@ export const chineseProblems: Readonly<Record<string, string>> = {
     'Agent 不接受通过这个域名访问。请改用 IP 地址，或在启动它时设置 HEARSAY_TOKEN。',
   ERR_FOREIGN_ORIGIN: 'Agent 拒绝了来自其他站点的请求。如有代理，请让它原样转发 Host 和 Origin。',
   ERR_HANDLER: '对方处理请求时出错，请查看该成员的日志。',
-  ERR_HANDOVER: '键值没能交接完。请用原来的 --data-dir 重启此 Agent；如果没有数据目录，请核对键值并导入备份。',
+  ERR_HANDOVER:
+    '键值没能交接完。请用原来的 --data-dir 重启此 Agent；如果没有数据目录，请核对键值并导入备份。',
   ERR_HEADER: badRequest,
   ERR_INTERNAL: seeLog,
   ERR_JOIN: `所有地址都加入失败。如果那里有成员在运行，${keysAndLabel}`,
