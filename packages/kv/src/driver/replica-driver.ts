@@ -22,7 +22,7 @@ import { decodeFormat1Record } from '../wire/format-1.ts'
 import { decodeRecord } from '../wire/write.ts'
 import { migrate } from './migration.ts'
 import { type KvRuntime, systemRuntime } from './runtime.ts'
-import { type BatchSource, Saver } from './saver.ts'
+import { type BatchSource, Saver, type Taken } from './saver.ts'
 
 interface Listener {
   onEvent(event: ReplicaEvent): void
@@ -221,6 +221,12 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
     const { batches } = this.replica
     const batch = batches.take()
     return { batch, records: this.storage === undefined ? {} : batches.encode(batch) }
+  }
+
+  takeDeletes(): Taken<ReplicaBatch> | undefined {
+    const { batches } = this.replica
+    const batch = batches.takeDeletes()
+    return batch && { batch, records: batches.encode(batch) }
   }
 
   saved(batch: ReplicaBatch): void {

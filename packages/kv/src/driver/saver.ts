@@ -12,9 +12,16 @@ const RETRY_MS = 1_000
  */
 const GATHER_MS = 10
 
+export interface Taken<Batch> {
+  readonly batch: Batch
+  readonly records: StorageBatch
+}
+
 /** The methods through which a `Saver` gets batches from a replica and reports their outcome. */
 export interface BatchSource<Batch> {
-  take(): { readonly batch: Batch; readonly records: StorageBatch }
+  take(): Taken<Batch>
+  /** Takes only the deletes and the local writes. All other changes stay unsaved. */
+  takeDeletes(): Taken<Batch> | undefined
   /** Called when a batch is stored, in the order in which the batches were taken. */
   saved(batch: Batch): void
   /**
@@ -44,10 +51,12 @@ interface BatchInFlight<Batch> {
  * Writes the changes of a replica to its storage. Changes within one turn of the event loop form
  * one batch. While the disk is writing, changes are collected for up to `GATHER_MS`. While the disk
  * refuses writes, local writes fail too. The saver retries every second, and resumes by itself once
- * the disk works.
+ * the disk works. A full disk still gets the deletes, in batches of their own, since they free room.
  */
 export class Saver<Batch> {
   refusal: KvError | undefined
+  /** Whether the disk refuses writes because it is full. */
+  isDiskFull = false
   private readonly storage: Storage | undefined
   private readonly replica: BatchSource<Batch>
   private readonly clock: Clock
@@ -58,6 +67,8 @@ export class Saver<Batch> {
   private callers: Caller[] = []
   private sent: BatchInFlight<Batch>[] = []
   private isDue = false
+  /** The storage rejects all writes that wait behind a failed one, so deletes wait out a retry. */
+  private retrying: Promise<void> | undefined
   private writing: Promise<void> = Promise.resolve()
   private cancelGathering: CancelTimer | undefined
   private cancelRetry: CancelTimer | undefined
@@ -90,6 +101,7 @@ export class Saver<Batch> {
    * @throws KvError ERR_KV_STORAGE
    */
   stored(): Promise<void> {
+    if (this.refusal !== undefined) this.clock.defer(() => this.save())
     return new Promise((resolve, reject) => {
       this.callers.push({ resolve, reject })
     })
@@ -100,17 +112,21 @@ export class Saver<Batch> {
     try {
       await this.storage?.write({})
     } catch (error) {
-      this.refuse(error)
+      // The deletes that came during a retry have not been tried yet.
+      if (this.retrying !== undefined && this.callers.length > 0) this.retryLater()
+      else this.refuse(error)
       return
     }
     if (this.refusal === undefined) return
     this.refusal = undefined
+    this.isDiskFull = false
     this.replica.refusalChanged(undefined)
     this.save()
   }
 
   /** Stores the unsaved changes, if the disk accepts them, and closes the storage. */
   async close(): Promise<void> {
+    if (this.retrying !== undefined) await this.retrying
     this.save()
     this.isClosed = true
     this.cancelRetry?.()
@@ -122,11 +138,42 @@ export class Saver<Batch> {
    * Starts to store the unsaved changes now, instead of at the end of this turn of the event loop.
    */
   save(): void {
-    if (!this.isDue || this.refusal !== undefined) return
+    if (this.refusal !== undefined) {
+      if (this.callers.length > 0 && this.retrying === undefined) this.saveDeletes()
+      return
+    }
+    if (!this.isDue) return
     this.isDue = false
     this.cancelGathering?.()
     this.cancelGathering = undefined
-    const { batch, records } = this.replica.take()
+    this.send(this.replica.take())
+  }
+
+  private saveDeletes(): void {
+    const taken = this.replica.takeDeletes()
+    if (taken !== undefined) this.send(taken)
+  }
+
+  private async retry(): Promise<void> {
+    // The deletes of other members free room too.
+    if (this.isDiskFull) this.saveDeletes()
+    if (this.sent.length > 0) await this.writing
+    // A failure of those deletes has set the timer again.
+    this.cancelRetry?.()
+    await this.probe()
+    this.retrying = undefined
+    if (this.refusal !== undefined) this.save()
+  }
+
+  private retryLater(): void {
+    this.cancelRetry?.()
+    if (this.isClosed) return
+    this.cancelRetry = this.clock.after(RETRY_MS, () => {
+      this.retrying = this.retry()
+    })
+  }
+
+  private send({ batch, records }: Taken<Batch>): void {
     const sent = { batch, callers: this.callers }
     this.callers = []
     this.sent.push(sent)
@@ -161,6 +208,7 @@ export class Saver<Batch> {
     const refusal = new KvError('ERR_KV_STORAGE', message, {}, error)
     const isNews = this.refusal === undefined
     this.refusal = refusal
+    this.isDiskFull = error instanceof KvError && error.data['isFull'] === true
     const { sent } = this
     const callers = [...sent.flatMap((each) => each.callers), ...this.callers]
     this.sent = []
@@ -168,7 +216,6 @@ export class Saver<Batch> {
     this.replica.refused(sent.map(({ batch }) => batch))
     for (const { reject } of callers) reject(refusal)
     if (isNews) this.replica.refusalChanged(refusal)
-    if (this.isClosed) return
-    this.cancelRetry = this.clock.after(RETRY_MS, () => void this.probe())
+    this.retryLater()
   }
 }

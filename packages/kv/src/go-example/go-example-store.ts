@@ -202,7 +202,7 @@ class GoExampleStore extends BaseStore implements KvStore {
     checkExampleKey(key)
     if (given !== undefined) checkText(given)
     checkOptions(options)
-    this.checkWritable()
+    this.checkWritable(given === undefined ? key : undefined)
     this.checkLoad()
     const current = this.replica.items.get(key)
     checkCondition(key, current?.version, options)

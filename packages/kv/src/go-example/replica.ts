@@ -1,9 +1,9 @@
 import { Buffer } from 'node:buffer'
-import { type BatchSource, Saver } from '../driver/saver.ts'
+import { type BatchSource, Saver, type Taken } from '../driver/saver.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
 import { CopyMachine } from '../replica/copy-machine.ts'
-import type { Storage, StorageBatch } from '../storage/storage.ts'
+import type { Storage } from '../storage/storage.ts'
 import type { Entry } from '../store.ts'
 import { putOf } from '../watching/change-log.ts'
 import { Listeners } from '../watching/listeners.ts'
@@ -101,11 +101,23 @@ export class ExampleReplica implements BatchSource<Batch> {
     this.listeners.changed(putOf(entry))
   }
 
-  take(): { batch: Batch; records: StorageBatch } {
+  take(): Taken<Batch> {
     const batch = { keys: this.unsaved, written: this.written, bytes: this.unsavedBytes }
     this.unsaved = new Set()
     this.unsavedBytes = 0
     this.written = []
+    return this.encoded(batch)
+  }
+
+  takeDeletes(): Taken<Batch> | undefined {
+    const written = this.written.splice(0)
+    const deleted = [...this.unsaved].filter((key) => this.items.get(key) === undefined)
+    const keys = new Set([...deleted, ...written.map(({ key }) => key)])
+    for (const key of keys) this.unsaved.delete(key)
+    return keys.size === 0 ? undefined : this.encoded({ keys, written, bytes: 0 })
+  }
+
+  private encoded(batch: Batch): Taken<Batch> {
     const entries = [...batch.keys].map((key) => {
       const item = this.items.get(key)
       return { key: Buffer.from(key), record: item && encodeItem(item) }

@@ -32,6 +32,8 @@ const HISTORY_MS_PER_ORIGIN = 10
 
 /** Changes that are stored together. Encode a batch before the replica changes again. */
 export interface ReplicaBatch extends UnsavedChanges {
+  /** Whether other changes were left unsaved. Such a batch has no number, and releases no message. */
+  readonly isPartial?: true
   /** The approximate size of the keys and values. */
   readonly bytes: number
   /**
@@ -118,6 +120,15 @@ export class Batches {
     return batch
   }
 
+  /** Moves the deletes and the local writes into a batch of their own, if there are any. */
+  takeDeletes(): ReplicaBatch | undefined {
+    const { entries, written } = this.core.state.takeUnsavedDeletes()
+    if (entries.size === 0) return undefined
+    const bytes = bytesOf(entries)
+    this.waitingBytes += bytes
+    return { entries, written, bytes, isPartial: true, hasHistory: false, copy: undefined, stores: undefined }
+  }
+
   encode({ entries, bytes, hasHistory, copy, stores }: ReplicaBatch): EncodedBatch {
     const { discardedUntil, history } = this.core.state
     const meta = [encodeTime(discardedUntil)]
@@ -135,8 +146,8 @@ export class Batches {
   }
 
   /** Finishes the oldest batch in flight, and sends the messages that waited for it. */
-  saved({ bytes, written }: ReplicaBatch): void {
-    this.lastFinished++
+  saved({ bytes, written, isPartial }: ReplicaBatch): void {
+    if (!isPartial) this.lastFinished++
     this.waitingBytes -= bytes
     this.core.state.ownWrites.confirm(written)
     this.sendReadyMessages()
@@ -173,10 +184,12 @@ export class Batches {
     const afterBatch = this.lastTaken + (this.hasUnsaved ? 1 : 0)
     // While the storage is failing, a reply need not wait. It normally waits because it may list a
     // local write that a disk failure would undo. But those writes have been undone by now, and new
-    // local writes are refused. A confirmation must still wait, because it promises that a write is
-    // stored.
+    // local writes are refused, except for deletes on a full disk. A confirmation must still wait,
+    // because it promises that a write is stored.
     const mayGoUnstored = this.isFailing && message.type !== 'confirm'
-    if (afterBatch <= this.lastFinished || mayGoUnstored) core.sendEncoded(member, bytes, token)
+    const isSettled = core.state.ownWrites.settledNumber === core.state.number
+    if (afterBatch <= this.lastFinished || (mayGoUnstored && isSettled))
+      core.sendEncoded(member, bytes, token)
     else if (messages.length >= kvLimits.waitingMessages) core.dropMessage(token)
     else messages.push({ member, bytes, token, afterBatch })
   }

@@ -334,6 +334,15 @@ export class ReplicaState {
     return { entries, written: this.ownWrites.takeWritten() }
   }
 
+  /** Like `takeUnsaved`, but leaves all changes except the deletes and the local writes. */
+  takeUnsavedDeletes(): UnsavedChanges {
+    const written = this.ownWrites.takeWritten()
+    const entries = new Map(written.map(({ write: { key } }) => [key, this.entries.get(key)]))
+    for (const [key, write] of this.unsaved) if (write?.isDelete) entries.set(key, write)
+    for (const key of entries.keys()) this.unsaved.delete(key)
+    return { entries, written }
+  }
+
   /**
    * Puts the changes that the storage has refused back among the unsaved changes, and undoes all
    * local writes that are not stored. Returns the undone writes.

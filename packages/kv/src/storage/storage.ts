@@ -41,7 +41,8 @@ export interface Storage extends AsyncDisposable {
    * Rejects with `ERR_KV_STORAGE` if the disk is full, read-only or broken. All writes that wait
    * behind the failed one are rejected as well, since they must not be stored without it. A
    * rejected batch may or may not be on the disk, so write the current values of its keys again. An
-   * empty batch is written like any other, and can be used to test whether the disk works.
+   * empty batch is written like any other, and can be used to test whether the disk works. If the
+   * error has `data.isFull`, a batch that shrinks the content may still succeed.
    */
   write(batch: StorageBatch): Promise<void>
 

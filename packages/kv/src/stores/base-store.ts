@@ -84,7 +84,7 @@ export function holdWarnings(store: KeyValueStore): void {
  */
 export abstract class BaseStore implements AsyncDisposable {
   readonly listeners: Listeners
-  private readonly saver: Pick<Saver<never>, 'hasDisk' | 'refusal' | 'stored'>
+  private readonly saver: Pick<Saver<never>, 'hasDisk' | 'isDiskFull' | 'refusal' | 'stored'>
   private readonly watchers = new Set<Watcher>()
   private readonly counts = { writes: 0, waitingWrites: 0, watcherResets: 0 }
   private readonly writesRefused: Record<string, number> = {}
@@ -96,7 +96,7 @@ export abstract class BaseStore implements AsyncDisposable {
 
   constructor(
     listeners: Listeners,
-    saver: Pick<Saver<never>, 'hasDisk' | 'refusal' | 'stored'>,
+    saver: Pick<Saver<never>, 'hasDisk' | 'isDiskFull' | 'refusal' | 'stored'>,
     clock = systemRuntime.clock,
   ) {
     this.listeners = listeners
@@ -156,7 +156,11 @@ export abstract class BaseStore implements AsyncDisposable {
   }
 
   delete(key: string, options: WriteOptions = {}): Promise<WriteResult> {
-    return this.counted(() => this.write(key, undefined, checkVersionGiven(options)))
+    const write = (): Promise<WriteResult> => this.write(key, undefined, checkVersionGiven(options))
+    // The delete may have failed with a batch that did not fit. The second attempt gets its own batch.
+    const again = (error: unknown): Promise<WriteResult> =>
+      this.saver.isDiskFull && error === this.refusal ? write() : Promise.reject(error)
+    return this.counted(() => write().catch(again))
   }
 
   update(key: string, change: ChangeValue, options: UpdateOptions = {}): Promise<UpdateResult> {
@@ -277,13 +281,17 @@ export abstract class BaseStore implements AsyncDisposable {
     options: AttemptOptions,
   ): Promise<WriteResult>
 
-  protected checkWritable(): void {
+  protected checkWritable(deletedKey?: string): void {
     this.checkOpen()
-    this.checkKept()
+    this.checkKept(deletedKey)
   }
 
-  /** Throws if a write would be lost. A store that is closing still makes the writes that wait. */
-  protected checkKept(): void {
+  /**
+   * Throws if a write would be lost. A store that is closing still makes the writes that wait.
+   * @param deletedKey the key, if the write is a delete. A full disk accepts a delete that frees room
+   */
+  protected checkKept(deletedKey?: string): void {
+    if (this.saver.isDiskFull && deletedKey !== undefined && this.get(deletedKey)) return
     if (this.refusal !== undefined) throw this.refusal
     if (this.saver.hasDisk || this.member?.internal.hasStopped !== true) return
     throw new KvError(

@@ -339,7 +339,7 @@ export class NativeStore extends BaseStore implements KvStore {
     options: AttemptOptions,
     checkVersion?: VersionCheck,
   ): Promise<WriteResult> {
-    const checked = this.checkWrite(key, options)
+    const checked = this.checkWrite(key, options, value === undefined)
     const { ifAbsent, ifVersion, signal } = options
     if (signal?.aborted === true) throw abortedError(key, undefined)
     const isPlain = ifAbsent !== true && ifVersion === undefined && checkVersion === undefined
@@ -360,7 +360,7 @@ export class NativeStore extends BaseStore implements KvStore {
     }
     const call = { key, ifVersion, isPlain, isOrdered, check, bytes, timeoutMs, signal }
     return this.conditionWaiters.wait(call, () => {
-      this.checkKept()
+      this.checkKept(value === undefined ? key : undefined)
       const witnesses = isPlain || hasAcks ? [] : this.replica.witnesses()
       const byDefault = witnesses.length > 0 && { acks: 1, witnesses }
       const settled = { ...checked, isConditional: !isPlain, ...byDefault }
@@ -430,10 +430,14 @@ export class NativeStore extends BaseStore implements KvStore {
   }
 
   /** Throws unless the store can accept this write now. Returns the options with their defaults. */
-  private checkWrite(key: string, options: WriteOptions): ReturnType<typeof checkWriteOptions> {
+  private checkWrite(
+    key: string,
+    options: WriteOptions,
+    isDelete = false,
+  ): ReturnType<typeof checkWriteOptions> {
     checkKey(key)
     const checked = checkWriteOptions(options)
-    this.checkWritable()
+    this.checkWritable(isDelete ? key : undefined)
     this.checkLoad(checked.acks > 0 || checked.isTraced)
     return checked
   }

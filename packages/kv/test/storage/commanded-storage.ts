@@ -6,6 +6,8 @@ import { MemoryStorage } from './memory-storage.ts'
 export class CommandedStorage implements Storage {
   readonly damage = undefined
   isFull = false
+  /** While the disk is full, it stores a batch that has entries, all smaller than this. */
+  fittingBytes: number | undefined
   /** What was refused is there all the same, as when a disk fails to sync. */
   keepsRefused = false
   private readonly disk: MemoryStorage
@@ -56,8 +58,11 @@ export class CommandedStorage implements Storage {
   }
 
   private writeNow(batch: StorageBatch): Promise<void> {
-    if (!this.isFull) return this.disk.write(batch)
+    const { fittingBytes = 0 } = this
+    const fits = batch.entries?.every(({ record }) => (record?.length ?? 0) < fittingBytes)
+    if (!this.isFull || (fits && batch.entries?.length)) return this.disk.write(batch)
     if (this.keepsRefused) void this.disk.write(batch)
-    return Promise.reject(new KvError('ERR_KV_STORAGE', 'No space left on device.'))
+    const data = { isFull: this.fittingBytes !== undefined }
+    return Promise.reject(new KvError('ERR_KV_STORAGE', 'No space left on device.', data))
   }
 }

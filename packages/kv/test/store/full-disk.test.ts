@@ -52,6 +52,60 @@ describe.each([
     expect([read(again, 'kept'), read(again, 'other')]).toEqual(['old', 'newer'])
   })
 
+  async function refusing() {
+    const storage = new CommandedStorage()
+    const store = (await open({ storage })).on('warning', () => {})
+    for (const key of 'abc') await store.put(key, key.repeat(500))
+    Object.assign(storage, { isFull: true, fittingBytes: 100 })
+    expect(await codeOf(store.put('a', 'new'.repeat(500)))).toBe('ERR_KV_STORAGE')
+    return { storage, store }
+  }
+
+  test('stores a delete without the changes that do not fit, and goes on refusing other writes', async () => {
+    const { storage, store } = await refusing()
+    await store.delete('b')
+    await store.delete('c', { ifVersion: store.get('c')?.version })
+    expect(await codeOf(store.put('d', 'small'))).toBe('ERR_KV_STORAGE')
+    expect(await codeOf(store.delete('absent'))).toBe('ERR_KV_STORAGE')
+    await store.close()
+    await using again = await open({ storage: storage.reopen() })
+    expect(again.list().entries.map(({ key }) => key)).toEqual(['a'])
+  })
+
+  test('stores a delete that came together with a write that does not fit', async () => {
+    const storage = new CommandedStorage()
+    await using store = await open({ storage })
+    await store.put('a', 'v')
+    Object.assign(storage, { isFull: true, fittingBytes: 100 })
+    const writes = [store.put('b', 'v'.repeat(500)), store.delete('a')]
+    expect(await Promise.all(writes.map(codeOf))).toEqual(['ERR_KV_STORAGE', 'written'])
+  })
+
+  test('rolls back a delete that does not fit either', async () => {
+    const { storage, store } = await refusing()
+    storage.fittingBytes = 0
+    expect(await codeOf(store.delete('b'))).toBe('ERR_KV_STORAGE')
+    expect(read(store, 'b')).toBe('b'.repeat(500))
+    await store.close()
+  })
+
+  test.each([false, true])(
+    'stores a delete that comes during a failing retry (closing: %s)',
+    async (isClosing) => {
+      const { storage, store } = await refusing()
+      storage.pause()
+      await untilTriedAgain()
+      const deleted = codeOf(store.delete('b'))
+      const closed = isClosing ? store.close() : undefined
+      await turn()
+      storage.goOn()
+      expect(await deleted).toBe('written')
+      await (closed ?? store.close())
+      await using again = await open({ storage: storage.reopen() })
+      expect([read(again, 'b'), store.stats().writes]).toEqual([undefined, 5])
+    },
+  )
+
   test('rolls back all unfinished writes, newest first', async () => {
     const storage = new CommandedStorage()
     await using store = await open({ storage })

@@ -23,7 +23,7 @@ export class Reserve {
   /** Appends to the log, and frees the space of its dead records if the disk is full. */
   append(log: Log, records: Uint8Array): void {
     const append = (share: number): void => {
-      this.hold(log, share)
+      this.hold(log.usedBytes + records.length, share)
       log.append(records)
     }
     if (fits(() => append(1))) return
@@ -36,7 +36,7 @@ export class Reserve {
       append(log.shrinksBy(records) ? 0.5 : 1)
     } finally {
       // Another program may take whatever stays free.
-      fits(() => this.hold(log, 1))
+      fits(() => this.hold(log.usedBytes, 1))
     }
   }
 
@@ -45,8 +45,8 @@ export class Reserve {
   }
 
   /** The reserve grows with the log. A log below 1 MiB has too little to free, and gets none. */
-  private hold(log: Log, share: number): void {
-    const mebibytes = log.usedBytes / MIB
+  private hold(logBytes: number, share: number): void {
+    const mebibytes = logBytes / MIB
     const wanted = share * Math.min(mebibytes < 1 ? 0 : Math.ceil(mebibytes) * MIB, RESERVE_BYTES)
     const held = sizeOf(this.path)
     // Zeros would take no space on a file system that compresses.
