@@ -24,6 +24,10 @@ export class Reserve {
   append(log: Log, records: Uint8Array): void {
     const append = (share: number): void => {
       this.hold(log.usedBytes + records.length, share)
+      // A large write that fits only into the write-ahead log would stay there, and block all cleaning.
+      if (records.length > MIB && log.spareBytes < 2 * records.length) {
+        throw new Error('the disk is full')
+      }
       log.append(records)
     }
     if (fits(() => append(1))) return
