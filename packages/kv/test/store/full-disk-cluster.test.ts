@@ -50,3 +50,23 @@ test('A member whose disk is full stores deletes, spreads its own, and confirms 
   await using again = await openNativeStore({ storage: storage.reopen() })
   expect(again.list().entries).toEqual([])
 })
+
+test('A member whose disk is full shows no peer a delete that may still be undone', async () => {
+  await using cluster = await StoreCluster.of(1)
+  const [first] = cluster.members
+  const { virtual } = cluster
+  const storage = new CommandedStorage()
+  const full = await cluster.start('full', { storage })
+  await virtual.until(() => full.store.stats().peers === 1)
+  await virtual.finish(first.store.put('a', 'v', { acks: 1 }))
+  Object.assign(storage, { isFull: true, fittingBytes: 0 })
+  await virtual.finish(first.store.put('b', 'v'))
+  await virtual.until(() => full.store.refusal !== undefined)
+
+  storage.pause()
+  const deleted = full.store.delete('a').catch(({ code }) => code)
+  await virtual.elapse(60_000)
+  storage.goOn()
+  expect(await virtual.finish(deleted)).toBe('ERR_KV_STORAGE')
+  expect([first, full].map(({ store }) => store.get('a')?.key)).toEqual(['a', 'a'])
+})
