@@ -20,7 +20,7 @@ import { join, resolve, sep } from 'node:path'
 import { parseArgs } from 'node:util'
 import { compileFunction } from 'node:vm'
 import { buildDashboard } from '../build/dashboard.mjs'
-import { licensesOf } from '../build/licenses.ts'
+import { licensesOf } from '../build/licenses.mjs'
 import { bundleCommand, type Chunk } from '../javascript.mjs'
 
 const root = join(import.meta.dirname, '../..')
@@ -127,7 +127,7 @@ for (const [path, source] of Object.entries(companions)) {
   cpSync(join(root, source), join(folder, path), { recursive: true, filter: () => true })
 }
 const modules = chunks.flatMap(({ moduleIds }) => moduleIds)
-writeFileSync(join(folder, 'licenses/packages.txt'), licensesOf(modules))
+writeFileSync(join(folder, 'licenses/packages.txt'), licensesOf(modules, root))
 buildExecutable(chunks, executable)
 console.log(executable)
 if (values.archive) {

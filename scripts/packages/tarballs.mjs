@@ -90,9 +90,11 @@ function deadLinks({ file, paths }, repository) {
 export function problemsOf({ name, version, file, size, paths }) {
   const manifest = readManifest(name)
   const { main, types = main, keywords = [], repository, publishConfig } = manifest
-  const units =
-    name === '@hearsay/cli' ? ['systemd/hearsay.service', 'systemd/agent.env.example'] : []
-  const wanted = ['README.md', 'LICENSE', 'NOTICE', 'package.json', main, types, ...units]
+  const extras =
+    name === '@hearsay/cli'
+      ? ['systemd/hearsay.service', 'systemd/agent.env.example', 'dist/licenses.txt']
+      : []
+  const wanted = ['README.md', 'LICENSE', 'NOTICE', 'package.json', main, types, ...extras]
     .filter((path) => path !== undefined)
     .map((path) => path.replace('./', ''))
   const missing = wanted.filter((path) => !paths.includes(path))

@@ -1,0 +1,1 @@
+export function licensesOf(moduleIds: readonly string[], checkout: string): string
