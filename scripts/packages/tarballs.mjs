@@ -63,7 +63,9 @@ const filesUrl = ({ url }) => `${url.replace(/^git\+|\.git$/g, '')}/blob/HEAD/`
  */
 function copyToPack(name, copy) {
   const source = join(root, 'packages', name)
-  const left = ['src', 'test', 'node_modules', 'README.zh-CN.md'].map((each) => join(source, each))
+  const left = ['src', 'test', 'node_modules', '.cache', 'README.zh-CN.md'].map((each) =>
+    join(source, each),
+  )
   cpSync(source, copy, { recursive: true, filter: (path) => !left.includes(path) })
   const { repository } = JSON.parse(readFileSync(join(copy, 'package.json'), 'utf8'))
   const readme = readFileSync(join(copy, 'README.md'), 'utf8').replace(LINK, (link) =>
