@@ -126,7 +126,15 @@ export class Batches {
     if (entries.size === 0) return undefined
     const bytes = bytesOf(entries)
     this.waitingBytes += bytes
-    return { entries, written, bytes, isPartial: true, hasHistory: false, copy: undefined, stores: undefined }
+    return {
+      entries,
+      written,
+      bytes,
+      isPartial: true,
+      hasHistory: false,
+      copy: undefined,
+      stores: undefined,
+    }
   }
 
   encode({ entries, bytes, hasHistory, copy, stores }: ReplicaBatch): EncodedBatch {
