@@ -31,6 +31,11 @@ describe('canonicalHost', () => {
     },
   )
 
+  it('accepts exactly the characters in a zone that Node accepts', () => {
+    const given = Array.from({ length: 256 }, (_, code) => `fe80::1%a${String.fromCharCode(code)}`)
+    expect(given.filter((each) => canonicalHost(each) === each)).toEqual(given.filter(isIP))
+  })
+
   it('writes IPv6 addresses as the URL parser does, and is idempotent', async () => {
     await fc.assert(
       fc.property(fc.ipV6(), (given) => {
