@@ -1,11 +1,16 @@
 import { limits } from '../limits.ts'
-import { CHECKSUM_LENGTH, crc32 } from './checksum.ts'
+import { crc32 } from './checksum.ts'
 import { COMPOUND_OVERHEAD, PART_OVERHEAD } from './compound.ts'
 import { encryptedLength, encryptInto } from './encryption.ts'
 import { labelOverhead, writeLabel } from './label.ts'
 import { COMPOUND, HAS_CRC } from './message-type.ts'
 import { shrink } from './packet-compression.ts'
-import { isSealing, messageBudget, type PacketSecurity } from './packet-security.ts'
+import {
+  CHECKSUM_LENGTH,
+  isSealing,
+  messageBudget,
+  type PacketSecurity,
+} from './packet-security.ts'
 import { copyInto, EMPTY } from './span.ts'
 import { Writer } from './writer.ts'
 

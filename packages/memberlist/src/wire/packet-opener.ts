@@ -1,10 +1,10 @@
-import { CHECKSUM_LENGTH, crc32 } from './checksum.ts'
+import { crc32 } from './checksum.ts'
 import { decrypt, looksEncrypted } from './encryption.ts'
 import { beginsLikePacket } from './foreign-bytes.ts'
 import { checkLabel } from './label.ts'
 import { COMPRESS, HAS_CRC, INDIRECT_PING } from './message-type.ts'
 import { decompressedLimit, expand } from './packet-compression.ts'
-import type { PacketSecurity } from './packet-security.ts'
+import { CHECKSUM_LENGTH, type PacketSecurity } from './packet-security.ts'
 import type { RejectionReason } from './rejection.ts'
 import { EMPTY } from './span.ts'
 

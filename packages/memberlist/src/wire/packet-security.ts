@@ -1,7 +1,9 @@
-import { CHECKSUM_LENGTH } from './checksum.ts'
 import { type EncryptionVersion, encryptionOverhead } from './encryption.ts'
 import type { Keyring } from './keyring.ts'
 import { labelOverhead } from './label.ts'
+
+/** Not in `checksum.ts`, which loads zlib: a thread that has only links needs no checksum. */
+export const CHECKSUM_LENGTH = 5
 
 /**
  * How we protect packets and streams, and what we require of peers. The fields are read at each

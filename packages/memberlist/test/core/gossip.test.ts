@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { CHECKSUM_LENGTH } from '../../src/wire/checksum.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
 import { HAS_CRC } from '../../src/wire/message-type.ts'
+import { CHECKSUM_LENGTH } from '../../src/wire/packet-security.ts'
 import { alive, dead, ping, suspect } from './messages.ts'
 import { solo } from './solo.ts'
 import { World } from './world.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { isOutdated } from '../../src/core/effects.ts'
-import { CHECKSUM_LENGTH } from '../../src/wire/checksum.ts'
 import { HAS_CRC } from '../../src/wire/message-type.ts'
+import { CHECKSUM_LENGTH } from '../../src/wire/packet-security.ts'
 import { ack, alive, dead, suspect } from './messages.ts'
 import { at, type BenchOptions, bench, pingOf, pingsIn } from './probe-bench.ts'
 import type { WorldNode } from './world-node.ts'

@@ -2,8 +2,8 @@ import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type BroadcastOutcome, TransmitLimitedQueue } from '../../src/core/gossip/queue.ts'
 import { Registry } from '../../src/core/table/registry.ts'
-import { CHECKSUM_LENGTH } from '../../src/wire/checksum.ts'
 import { PacketBuilder } from '../../src/wire/packet-builder.ts'
+import { CHECKSUM_LENGTH } from '../../src/wire/packet-security.ts'
 import { plain } from './messages.ts'
 
 const MANY = Number.MAX_SAFE_INTEGER
