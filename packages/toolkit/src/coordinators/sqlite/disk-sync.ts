@@ -1,5 +1,4 @@
 import { fdatasync } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { Batcher } from '../../leases/store/batcher.ts'
@@ -45,6 +44,7 @@ export class DiskSync {
 }
 
 async function syncPath(path: string, flags = 'r+'): Promise<void> {
-  const handle = await open(path, flags)
+  // Loading this module takes milliseconds, which a process that never syncs need not spend.
+  const handle = await process.getBuiltinModule('node:fs/promises').open(path, flags)
   await handle.sync().finally(() => handle.close())
 }
