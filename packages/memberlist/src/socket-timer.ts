@@ -1,5 +1,5 @@
 import { Socket } from 'node:net'
-import { MessageChannel } from 'node:worker_threads'
+import { nodeThreads } from './builtins.ts'
 
 /**
  * A timer in real time, for when the mock timers of `node:test` hide Node's timer functions. The
@@ -7,7 +7,7 @@ import { MessageChannel } from 'node:worker_threads'
  */
 export class SocketTimer {
   private readonly socket = new Socket()
-  private readonly port = new MessageChannel().port1
+  private readonly port = new (nodeThreads().MessageChannel)().port1
 
   constructor(task: () => void, delayMs: number, repeats = false) {
     // A timeout of 0 would never fire.
