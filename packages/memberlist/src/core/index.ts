@@ -15,7 +15,7 @@ export { Engine } from './engine.ts'
 export * from './formulas.ts'
 export type { ChoosePartners, PartnerChoice } from './gossip/partners.ts'
 export type { BroadcastOutcome } from './gossip/queue.ts'
-export { chooseByZone } from './gossip/zones.ts'
+export { chooseByZone, drawFromZones, groupByZone, type Zones } from './gossip/zones.ts'
 
 export {
   FAR_RENEWAL_MS,

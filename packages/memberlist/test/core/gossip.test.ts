@@ -379,3 +379,25 @@ it('a burst of broadcasts builds the candidate list for choosePartners only once
   me.engine.sendBroadcasts(world.now, 15, 128)
   expect([choices, lists.size]).toEqual([5, 1])
 })
+
+it('successive bursts of broadcasts share the candidate list until a member or its round-trip time changes', () => {
+  const lists = new Set<unknown>()
+  const choosePartners = ({ candidates, count }) => {
+    lists.add(candidates)
+    return candidates.slice(0, count)
+  }
+  const { me, world } = solo({ hooks: { choosePartners } })
+  me.hear(['a', 'b', 'c', 'd'].map((name) => alive(name)))
+  for (let count = 0; count < 20; count++) {
+    me.engine.broadcast(world.now, new Uint8Array(1_000), undefined, () => undefined)
+  }
+  const listsAfterBurst = (): number => {
+    me.engine.sendBroadcasts(world.now, 3, 128)
+    return lists.size
+  }
+  expect([listsAfterBurst(), listsAfterBurst()]).toEqual([1, 1])
+  me.hear([alive('e')])
+  expect([listsAfterBurst(), listsAfterBurst()]).toEqual([2, 2])
+  me.core.members.setRoundTrip(1, 5)
+  expect([listsAfterBurst(), listsAfterBurst()]).toEqual([3, 3])
+})

@@ -103,6 +103,33 @@ describe('preferOwnZone', () => {
     })
   })
 
+  it('does not group the same candidates again', () => {
+    let reads = 0
+    const [local, ...others] = [...members('a', 3), ...members('b', 3)]
+    const watched = Object.defineProperty(members('a', 1)[0], 'state', { get: () => reads++ })
+    const choose = preferOwnZone(zoneOf)
+    for (let round = 0; round < 3; round++) {
+      const candidates = [watched, ...others]
+      choose({ purpose: 'gossip', local, candidates, count: 2, randomInt: () => 0 })
+    }
+    expect(reads).toBe(1)
+  })
+
+  it('follows changes of the candidates and of the local zone between two choices', () => {
+    const choose = preferOwnZone(zoneOf)
+    const [a, b, c] = ['a', 'b', 'c'].flatMap((zone) => members(zone, 1))
+    const candidates = [...members('a', 1), ...members('b', 1)]
+    const randomInt = (below: number): number => below - 1
+    const partnerOf = (local: object) =>
+      choose({ purpose: 'gossip', local, candidates, count: 1, randomInt })[0]
+    expect(partnerOf(a)).toBe(candidates[0])
+    expect(partnerOf(b)).toBe(candidates[1])
+    candidates[1] = c
+    expect(partnerOf(b)).toBe(c)
+    candidates.push(...members('b', 1))
+    expect(partnerOf(b)).toBe(candidates[2])
+  })
+
   it('spreads a change across zones, and notices when a member changes its zone', async () => {
     await using cluster = new VirtualCluster()
     const seen = new Set<string>()

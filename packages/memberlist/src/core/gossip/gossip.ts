@@ -1,7 +1,7 @@
 import type { Core } from '../core.ts'
 import { sendGossip } from '../packets/sender.ts'
 import { isCongested } from './congestion.ts'
-import { partnersFor } from './partners.ts'
+import { type AskForPartners, partnersFor } from './partners.ts'
 
 /**
  * Sends the queued messages to a few random members in each gossip interval (Go: `gossip`). Queued
@@ -16,6 +16,8 @@ export class Gossip {
   private phase = 0
   private armed = false
   private roundAt = Number.NEGATIVE_INFINITY
+  /** The bursts of a flush share their candidates for as long as the member table is unchanged. */
+  private burstPartners: { readonly revision: number; readonly ask: AskForPartners } | undefined
 
   constructor(core: Core) {
     this.core = core
@@ -76,7 +78,11 @@ export class Gossip {
   sendBroadcasts(maxPackets: number, maxMessages: number): void {
     const { core, targets } = this
     const gossipNodes = Math.max(1, core.settings.gossipNodes)
-    const ask = partnersFor(core, 'gossip', core.isLivePeer)
+    const { revision } = core.members
+    if (this.burstPartners?.revision !== revision) {
+      this.burstPartners = { revision, ask: partnersFor(core, 'gossip', core.isLivePeer) }
+    }
+    const { ask } = this.burstPartners
     let packets = 0
     let messages = 0
     while (packets < maxPackets && messages < maxMessages && core.userMessages.length > 0) {

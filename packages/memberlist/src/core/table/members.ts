@@ -43,6 +43,7 @@ export class Members {
    * can be checked for staleness.
    */
   version = 0
+  private roundTripUpdates = 0
   /**
    * The members whose entries have changed since the last `takeChanged`. If this is undefined, any
    * entry may have changed.
@@ -61,6 +62,11 @@ export class Members {
 
   get present(): number {
     return this.used - this.countByState[DEAD] - this.countByState[LEFT]
+  }
+
+  /** Like `version`, but a new round-trip time increases it too. */
+  get revision(): number {
+    return this.version + this.roundTripUpdates
   }
 
   count(state: State): number {
@@ -117,6 +123,7 @@ export class Members {
 
   setRoundTrip(slot: number, roundTripMs: number): void {
     this.roundTrips[slot] = roundTripMs
+    this.roundTripUpdates++
     this.noteChanged(slot)
   }
 

@@ -2,9 +2,11 @@ import { calls } from '../../calls.generated.ts'
 import { badSetting } from '../../config.ts'
 import {
   type ChoosePartners,
-  chooseByZone,
+  drawFromZones,
+  groupByZone,
   type KnownMember,
   type NodeRecord,
+  type Zones,
 } from '../../core/index.ts'
 import { isPromise } from '../../kinds.ts'
 import type { Member } from '../member.ts'
@@ -38,7 +40,24 @@ export function preferOwnZone(
     }
     return zone === '' ? undefined : zone
   }
-  return (choice) => chooseByZone(choice, remembered, ({ state }) => state === 'alive')
+  // Comparing the candidates with the previous ones is far cheaper than looking up all their zones.
+  let last: { own: string; candidates: readonly Member[]; groups: Zones<Member> } | undefined
+  return (choice) => {
+    const { local, candidates } = choice
+    const own = remembered(local)
+    if (own === undefined) return undefined
+    if (last?.own !== own || !areSame(last.candidates, candidates)) {
+      const groups = groupByZone(own, candidates, remembered, ({ state }) => state === 'alive')
+      last = { own, candidates: candidates.slice(), groups }
+    }
+    return drawFromZones(last.groups, choice)
+  }
+}
+
+function areSame(one: readonly Member[], other: readonly Member[]): boolean {
+  if (one.length !== other.length) return false
+  for (let index = 0; index < one.length; index++) if (one[index] !== other[index]) return false
+  return true
 }
 
 /**
