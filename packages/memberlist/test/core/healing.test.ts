@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it } from 'vitest'
+import { goRules } from '../../src/core/rules.ts'
 import { World } from './world.ts'
 import type { WorldNode } from './world-node.ts'
 
@@ -73,6 +74,22 @@ describe('a partition', () => {
     world.heal()
     world.run(10 * MINUTE)
     expect(nodes.map((node) => node.present().length)).toEqual([4, 4, 4, 4, 4, 4, 4, 4])
+  })
+})
+
+describe('an outage that isolates every member', () => {
+  it.each([1, 3])('ends for ten Go members within 45 s, beside %i of ours', (count) => {
+    const world = new World(11)
+    const ours = world.cluster(names(count))
+    const go = names(10).map((name) => world.node(`go-${name}`, { rules: goRules, incarnation: 1 }))
+    for (const node of go) node.join(ours[0].address)
+    world.runUntil(() => world.agrees(), MINUTE, 200)
+    for (const node of world.nodes) world.partition([node], world.nodes)
+    world.run(5 * MINUTE)
+    expect(world.nodes.filter((node) => node.present().length > 1)).toEqual([])
+    world.heal()
+    world.runUntil(() => ours.every((node) => node.present().length === count + 10), 45_000, 200)
+    world.runUntil(() => world.agrees(), MINUTE, 200)
   })
 })
 

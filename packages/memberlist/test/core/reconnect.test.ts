@@ -120,6 +120,121 @@ describe('a failed member', () => {
   })
 })
 
+describe('the roll call after a failed member has answered', () => {
+  type Bench = ReturnType<typeof bench>
+  const HEARSAY = 200_000_000
+  const NAMES = ['b', 'c', 'd']
+
+  function fail({ me }: Bench, names: string[], incarnation = 1): void {
+    for (const name of names) me.hear([alive(name, { incarnation }), dead(name, incarnation, 'x')])
+  }
+
+  /** The Go members `a` and `NAMES` have failed. */
+  function outage(): Bench {
+    const result = bench({ decisions: { 'reconnect-target': () => 0 } })
+    fail(result, ['a', ...NAMES])
+    return result
+  }
+
+  function comeBack({ me }: Bench, name: string): void {
+    me.hear([alive(name, { incarnation: 2, ...(name === 'a' && { host: '10.0.0.11' }) })])
+  }
+
+  function fetchBack(result: Bench, name: string): void {
+    result.me.core.now = result.world.now
+    result.me.core.sync.joinSent()
+    comeBack(result, name)
+  }
+
+  /** Runs for 15 s, and returns after how many ms each attempt was made. */
+  function delays({ me, world }: Bench): number[] {
+    const since = world.now
+    me.streams.length = 0
+    world.run(15_000)
+    return me.streams.map(({ at }) => at - since)
+  }
+
+  it('tries each of the other Go members once, after gossip has had 5 s', () => {
+    const result = outage()
+    fetchBack(result, 'a')
+    expect(delays(result)).toEqual([5_500, 6_000, 6_500])
+  })
+
+  it('skips the members that gossip brings back meanwhile, and is not delayed by them', () => {
+    const result = outage()
+    fetchBack(result, 'a')
+    result.world.after(2_000, () => comeBack(result, 'b'))
+    expect(delays(result)).toEqual([5_500, 6_000])
+  })
+
+  it.each([
+    ['while it waits', 1_000, [5_500, 6_000]],
+    ['during its last attempt', 6_600, [5_500, 6_000, 6_500]],
+  ])('is not started again by a member that answers %s', (_, atMs, expected) => {
+    const result = outage()
+    fetchBack(result, 'a')
+    result.world.after(atMs, () => fetchBack(result, 'd'))
+    expect(delays(result)).toEqual(expected)
+  })
+
+  it('is held again if another member answers later', () => {
+    const result = outage()
+    fetchBack(result, 'a')
+    result.world.run(17_000)
+    fetchBack(result, 'b')
+    expect(delays(result).slice(0, 2)).toEqual([5_500, 6_000])
+  })
+
+  it('skips hearsay members, which reconnect by themselves', () => {
+    const result = outage()
+    fail(result, ['e', 'f'], HEARSAY)
+    fetchBack(result, 'a')
+    expect(delays(result)).toHaveLength(NAMES.length)
+  })
+
+  it('sets no timer if no Go member is missing', () => {
+    const result = bench()
+    fail(result, ['a'])
+    fetchBack(result, 'a')
+    expect([...result.me.timers.keys()].filter(({ kind }) => kind === 'sync')).toHaveLength(1)
+  })
+
+  it.each([
+    ['before', NAMES, ['a']],
+    ['after', ['a'], NAMES],
+  ])('skips the members that failed long %s the one that answered', (_, first, second) => {
+    const result = bench()
+    fail(result, first)
+    result.world.run(11 * INTERVAL)
+    fail(result, second)
+    fetchBack(result, 'a')
+    expect(delays(result)).toEqual([])
+  })
+
+  it('slows down in proportion to the live hearsay members, which may hold roll calls too', () => {
+    const result = outage()
+    result.me.hear(['e', 'f', 'g'].map((name) => alive(name, { incarnation: HEARSAY })))
+    result.me.hear([alive('go'), dead('g', HEARSAY, 'g')])
+    fetchBack(result, 'a')
+    expect(delays(result)).toEqual([6_500, 8_000, 9_500])
+  })
+
+  it('is not held if the member did not return just after a join of ours', () => {
+    const result = outage()
+    result.me.core.sync.joinSent()
+    result.world.run(11_000)
+    comeBack(result, 'a')
+    expect(delays(result)).toEqual([])
+  })
+
+  it('sends nothing once we are leaving', () => {
+    const result = outage()
+    fetchBack(result, 'a')
+    result.me.engine.leave(result.world.now, () => undefined)
+    expect(delays(result)).toEqual([])
+  })
+})
+
 describe('the join addresses', () => {
   it('are retried while we are alone', () => {
     const result = solo({ settings: { reconnectIntervalMs: INTERVAL } })

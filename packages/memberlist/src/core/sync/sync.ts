@@ -14,6 +14,7 @@ import type { NodeRecord } from '../table/registry.ts'
 import { ALIVE } from '../table/state.ts'
 import { CatchUp } from './catch-up.ts'
 import { RestartCheck } from './restart-check.ts'
+import { type Absentee, RollCall } from './roll-call.ts'
 
 interface Cluster extends PartnerContext<KnownMember> {
   readonly settings: Settings
@@ -27,10 +28,7 @@ interface Cluster extends PartnerContext<KnownMember> {
   readonly clusterSize: number
 }
 
-interface FailedMember {
-  readonly record: NodeRecord
-  readonly incarnation: number
-  readonly failedAt: number
+interface FailedMember extends Absentee {
   attempts: number
   nextAt: number
 }
@@ -52,7 +50,7 @@ const NEVER = Number.POSITIVE_INFINITY
 
 /**
  * Schedules push/pulls and reconnection attempts. Gossip delivers most updates. A push/pull repairs
- * what gossip has missed, and finds members that gossip does not reach. One timer serves three
+ * what gossip has missed, and finds members that gossip does not reach. One timer serves four
  * schedules:
  *
  * 1. A push/pull with a random live member, every `pushPullIntervalMs`, or less often in a cluster
@@ -61,6 +59,8 @@ const NEVER = Number.POSITIVE_INFINITY
  *    (see `CatchUp`).
  * 3. An attempt to reach a failed member, a member that needs verification, or a join address,
  *    every `reconnectIntervalMs`. This happens sooner while we are alone.
+ * 4. Once a failed member has answered, one attempt to reach each Go member that failed with it
+ *    (see `RollCall`).
  *
  * The schedules have these goals:
  *
@@ -72,9 +72,9 @@ const NEVER = Number.POSITIVE_INFINITY
  * - Healing never merges clusters that Go would keep apart. A failed member's address may now
  *   belong to another cluster, so we first ping the member by name. Then we make a normal join,
  *   which the merge delegate on either side can refuse.
- * - The whole cluster, whatever its size, makes at most about one attempt per interval for each
- *   failed member, since each member tries with a probability of failed / alive. Each member also
- *   backs off after its own attempts, so a small cluster makes fewer.
+ * - While no failed member answers, the whole cluster, whatever its size, makes at most about one
+ *   attempt per interval for each, since each member tries with a probability of failed / alive.
+ *   Each member also backs off after its own attempts, so a small cluster makes fewer.
  * - Members that start at the same time find each other, even if each first found only itself. A
  *   member that is alone retries after 1, 2 and 4 s, and then every 5 s. Each pause varies by ±50%,
  *   so that members that were refused together do not retry together.
@@ -98,6 +98,7 @@ export class Sync {
   private readonly toVerify = new Map<string, NodeRecord>()
   private readonly catchUp: CatchUp
   private readonly restart: RestartCheck
+  private readonly rollCall: RollCall
   private pushPullAt = NEVER
   private hurriedAt = NEVER
   private reconnectAt = NEVER
@@ -118,6 +119,7 @@ export class Sync {
     this.core = core
     this.catchUp = new CatchUp(core)
     this.restart = new RestartCheck(core)
+    this.rollCall = new RollCall(core, this.failed)
   }
 
   get failedCount(): number {
@@ -151,6 +153,7 @@ export class Sync {
   /** Records that a peer has accepted the connection for one of our joins. */
   joinSent(): void {
     this.restart.joinSent()
+    this.rollCall.joinSent()
   }
 
   /** Records that one of our push/pulls has succeeded. */
@@ -203,7 +206,8 @@ export class Sync {
     const { now } = this.core
     const name = record.name.text
     this.failed.delete(name)
-    this.failed.set(name, { record, incarnation, failedAt: now, attempts: 0, nextAt: now })
+    const absentee = { record, incarnation, failedAt: now, isOnRoll: false }
+    this.failed.set(name, { ...absentee, attempts: 0, nextAt: now })
     if (this.failed.size <= limits.reconnectTargets) return
     const [oldest] = this.failed.keys()
     this.failed.delete(oldest)
@@ -233,7 +237,11 @@ export class Sync {
 
   memberIsBackOrLeft(record: NodeRecord): void {
     // Check the size first, because reading `name.text` allocates a string that stays cached.
-    if (this.failed.size > 0) this.failed.delete(record.name.text)
+    const member = this.failed.size > 0 ? this.failed.get(record.name.text) : undefined
+    if (member === undefined) return
+    this.failed.delete(record.name.text)
+    this.rollCall.memberReturned(member)
+    this.arm()
   }
 
   /** Schedules a direct contact with a member, to verify a doubtful report about it. */
@@ -257,6 +265,7 @@ export class Sync {
       this.pushPullWithRandomMember(true)
     }
     if (this.catchUp.dueAt <= until) this.repeat()
+    if (this.rollCall.dueAt <= until) this.continueRollCall()
     if (this.reconnectAt <= until) {
       this.reconnectAt = now + (this.reconnectIntervalMs || NEVER)
       this.contactMissingMembers()
@@ -299,6 +308,11 @@ export class Sync {
       this.catchUp.asked(record)
       effects.openStream({ kind: 'push-pull', record, isMembersOnly: true })
     }
+  }
+
+  private continueRollCall(): void {
+    const record = this.rollCall.next()
+    if (record !== undefined && !this.core.leaving) this.reconnect(record, record.name.bytes)
   }
 
   private contactMissingMembers(): void {
@@ -368,7 +382,8 @@ export class Sync {
   }
 
   private arm(): void {
-    const dueAt = Math.min(this.pushPullAt, this.hurriedAt, this.catchUp.dueAt, this.reconnectAt)
+    const { pushPullAt, hurriedAt, catchUp, rollCall, reconnectAt } = this
+    const dueAt = Math.min(pushPullAt, hurriedAt, catchUp.dueAt, rollCall.dueAt, reconnectAt)
     if (dueAt === this.dueAt) return
     this.dueAt = dueAt
     this.core.effects.setTimer({ kind: 'sync', dueAt }, Math.max(0, dueAt - this.core.now))
