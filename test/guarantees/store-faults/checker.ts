@@ -87,7 +87,7 @@ interface Written {
   readonly stampMs: number
   readonly expiresAt: number
   /** Sorts as the writes of a key do. */
-  readonly version: string
+  version: string
   readonly writer: MemberProcess
   /** The latest version of the key that its member had ever had. */
   readonly after: string
@@ -149,6 +149,8 @@ export class Checker {
   private readonly accounts = new Map<Member, Account>()
   /** For each origin, when it last wrote, or a member last gave up one of its writes. */
   private readonly origins = new Map<string, number>()
+  /** The deletes whose clients still wait. A full disk makes the store write those a second time. */
+  private readonly openDeletes = new Set<Written>()
   private hasLostEntries = false
   private count = 0
 
@@ -214,6 +216,9 @@ export class Checker {
     this.byVersion.set(key + version, written)
     if (value !== undefined) this.byValue.set(value, written)
     this.offered(member, [write])
+    if (value === undefined) this.openDeletes.add(written)
+    const close = (): boolean => this.openDeletes.delete(written)
+    answer.then(close, close)
     answer.then(
       (holders) => this.acknowledged(written, holders),
       (error: unknown) => {
@@ -420,6 +425,7 @@ export class Checker {
     if (before === state) return
     account.held.set(key, state)
     if (before !== undefined && before !== '') this.gaveUp(key, before.replace('+', ''))
+    if (write?.isDelete === true) this.noteSecondAttempt(member, write)
     // A member may write a doubted value again. For its clients, that is still the same write.
     const held = hasValue
       ? this.byValue.get(textOf(write.value) ?? '')
@@ -463,6 +469,17 @@ export class Checker {
         this.judgeLoss(member, written)
       }
     }
+  }
+
+  private noteSecondAttempt({ name, process }: Member, write: Write): void {
+    const [{ key, origin }, version] = [write, versionOf(write)]
+    if (origin.name !== name || this.byVersion.has(key + version)) return
+    const written = [...this.openDeletes].findLast(
+      (each) => each.writer === process && each.key === key && !each.isInEffect,
+    )
+    if (written === undefined) return
+    written.version = version
+    this.byVersion.set(key + version, written)
   }
 
   /** Whether the process's clock is behind, and it has had no time to read any peer's clock yet. */
