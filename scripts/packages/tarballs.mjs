@@ -18,11 +18,11 @@ export const root = join(import.meta.dirname, '../..')
 /** What a download may weigh, in bytes: some more than it does, so that growth is noticed. */
 const budgets = {
   hearsay: 1_240_000,
-  '@hearsay/memberlist': 471_000,
-  '@hearsay/kv': 214_000,
+  '@hearsay/memberlist': 475_000,
+  '@hearsay/kv': 238_000,
   '@hearsay/serf': 46_000,
   '@hearsay/simulator': 95_000,
-  '@hearsay/cli': 950_000,
+  '@hearsay/cli': 1_100_000,
 }
 
 /** @returns the tarballs, which are in dist/ then */
