@@ -8,6 +8,7 @@ import { DatabaseSync, StatementSync } from 'node:sqlite'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { copyFolder } from '../../../../test/support/copy-folder.ts'
 import { needs } from '../../../../test/support/platform.ts'
+import { openStorage } from '../../src/index.ts'
 import { Folder } from '../../src/storage/thread/folder.ts'
 import { batchOf, openFolder, temporaryDirectory } from './contents.ts'
 
@@ -47,6 +48,10 @@ function failWith(error: Error, owner, name: string, fails = (..._) => true): vo
 const systemError = (code: string, text: string) =>
   Object.assign(new Error(`${code}: ${text}`), { code })
 const damage = () => writeFileSync(join(directory, 'confirmed'), 'rubbish')
+
+test('An empty path is refused, and does not mean the working directory', async () => {
+  await expect(openStorage('')).rejects.toMatchObject({ data: { reason: 'unusable' } })
+})
 
 describe('Opening a healthy storage', () => {
   test('keeps its meta records if one read fails', () => {
