@@ -293,15 +293,6 @@ describe('An export is marked as incomplete, and so cannot prune,', () => {
       (agent) => vi.spyOn(agent.completeness, 'reasonAfterWaiting').mockResolvedValue('cut-off'),
     ],
     [
-      'if the agent sends only the header Hearsay-Incomplete',
-      [],
-      ({ completeness, readiness }) => {
-        vi.spyOn(completeness, 'reasonAfterWaiting').mockResolvedValue(undefined)
-        vi.spyOn(readiness.firstCopy, 'isOver', 'get').mockReturnValue(false)
-        vi.spyOn(readiness.firstCopy, 'isIncomplete', 'get').mockReturnValue(true)
-      },
-    ],
-    [
       'if the agent runs on a copied data directory',
       [],
       (agent) => vi.spyOn(agent, 'copyOf', 'get').mockReturnValue('bob'),
@@ -329,4 +320,13 @@ test('An empty export may replace an empty export that has another prefix', asyn
   await backUp('--prefix', 'none/')
   await backUp('--prefix', 'neither/')
   expect(readFileSync(file, 'utf8')).toContain('"prefix":"neither/"')
+})
+
+test('The export of the last agent is complete, although it has not reached its join addresses', async () => {
+  const { agent, backUp, file } = await agentWith()
+  vi.spyOn(agent.completeness, 'reasonAfterWaiting').mockResolvedValue(undefined)
+  vi.spyOn(agent.readiness.firstCopy, 'isOver', 'get').mockReturnValue(false)
+  vi.spyOn(agent.readiness.firstCopy, 'isIncomplete', 'get').mockReturnValue(true)
+  expect((await backUp()).stderr).not.toContain('Warning')
+  expect(readFileSync(file, 'utf8')).toContain('"complete":true')
 })

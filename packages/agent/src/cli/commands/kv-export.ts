@@ -44,10 +44,6 @@ export const kvExport = clientCommand({
     if (!isQuiet) await introduceAgent(invocation)
     let lack: string | undefined
     let complete = true
-    // An agent sends the header also where it allows the export, such as after a restart alone.
-    client.onIncomplete = () => {
-      complete = false
-    }
     const refuse = (hint: string): void => {
       if (values.allowIncomplete) return
       throw new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', `This agent ${lack}`, hint)
