@@ -62,6 +62,8 @@ it('an agent whose peer is gone for good goes on after `hearsay forget`', async 
   const { agents, start } = await agentsWithDisks(2)
   await stopInTurn(agents)
   const first = await start(0)
+  const { verdicts } = await (await call(first, '/v1/view')).json()
+  expect(verdicts).toContainEqual(expect.objectContaining({ subject: 'kv-out-of-touch' }))
   await run([...hearsayOf(), 'forget', 'a1', '--http', first.http], { env })
   expect((await add(first)).status).toBe(200)
 })

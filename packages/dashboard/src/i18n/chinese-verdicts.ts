@@ -143,6 +143,10 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '{names} 可能缺少键，因为有成员在复制过程中消失了。',
     '请让那个成员带着数据恢复运行。如果数据已永久丢失，请用 hearsay forget 移除它，再导入备份。',
   ],
+  'degraded kv-out-of-touch': [
+    '{names} 重启后还有存储没有回来，因此拒绝条件写入。',
+    '请启动缺席的成员。如果它们已永久下线，请用 hearsay forget 移除。',
+  ],
   'degraded store-behind': [
     '{names} 尚未就绪。',
     '它还没有复制完其他成员的键值。如果一直如此，请检查 gossip 端口和链路端口的 TCP 连接。',

@@ -2,6 +2,7 @@
 // Agents, the processes of an application and stores inside programs all answer them. The names and
 // fields are part of the wire format.
 import { shellQuote } from '@hearsay/input'
+import type { Touch } from '../replica/touch.ts'
 import { namesText } from './names-text.ts'
 
 /** Asks for a member's report: a `CommonReport`, and the fields that its kind of member adds. */
@@ -73,7 +74,16 @@ export function forgetCommand(names: readonly string[], maxLength = 3_000): stri
 export function outOfTouchRemedy(missing: readonly string[]): string {
   if (missing.length === 0) return 'It is catching up after its restart, so try again in a moment.'
   const [they, are] = missing.length === 1 ? ['it', 'is'] : ['they', 'are']
-  return `Use another store, or bring back ${namesText(missing)}. If ${they} ${are} gone for good, run \`${forgetCommand(missing)}\`.`
+  return `Use another store, or bring back ${namesText(missing)}. If ${they} ${are} gone for good, run \`${forgetCommand(missing, reportLimits.text / 2)}\`.`
+}
+
+/**
+ * The problem that a restarted store reports while it waits for stores that have not come back.
+ * `doctor` sees stores that fail later by itself.
+ */
+export function restartProblems({ answer, isRestarting }: Touch) {
+  if (!isRestarting || answer.missing.length === 0) return []
+  return [{ code: 'kv-out-of-touch', text: outOfTouchRemedy(answer.missing), isCertain: true }]
 }
 
 /** What to do about members that went away before a store had copied their keys. */

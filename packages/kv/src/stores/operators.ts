@@ -13,6 +13,7 @@ import {
   lostSourceRemedy,
   REPORT,
   reportLimits,
+  restartProblems,
 } from './operator-protocol.ts'
 
 /** The `form` of a payload that is a JSON array with one value. */
@@ -81,7 +82,7 @@ function problemsOf(driver: ReplicaDriver) {
     const text = `Its store has not caught up with ${namesText(awaited)}. If that lasts, check that it reaches their link ports by TCP.`
     return [{ code: 'store-behind', text, isCertain: idleMs >= STALLED_MS, isUnready: true }]
   }
-  if (lost.length === 0 || !sources.isWaiting) return []
+  if (lost.length === 0 || !sources.isWaiting) return restartProblems(driver.touch)
   return [{ code: 'kv-copy-interrupted', text: lostSourceRemedy(lost), isCertain: true }]
 }
 

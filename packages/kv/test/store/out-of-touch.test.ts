@@ -112,6 +112,12 @@ describe('After all stores with a disk have stopped', () => {
     expect(await tryWrite(first)).toMatchObject({ holders: ['host2'] })
   })
 
+  it('the one that stopped first tells doctor which store to forget', async () => {
+    const { restart } = await stopped(inTurn)
+    const text = expect.stringContaining('hearsay forget host2')
+    expect((await restart(1)).report().problems).toMatchObject([{ code: 'kv-out-of-touch', text }])
+  })
+
   it('the one that stopped last takes conditional writes alone', async () => {
     const { restart, tryWrite } = await stopped(inTurn)
     expect(await tryWrite(await restart(2))).toMatchObject({ holders: [] })

@@ -192,7 +192,7 @@ export const steps = {
     step('Check that --join lists gossip ports, and that --bind is an address on their network.'),
     step('If this is the first member, start the others. The agent keeps trying to reach them.'),
   ],
-  absent: (name: string): Step[] => [step('Start it again.'), forgetStep([name])],
+  absent: (names: readonly string[]): Step[] => [step('Start it again.'), forgetStep(names)],
   localFailure: (): Step[] => [
     step("Compare that process's open files and sockets with its limits, and raise the limits."),
   ],

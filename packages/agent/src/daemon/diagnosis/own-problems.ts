@@ -6,7 +6,7 @@
 // `problem-verdicts.ts` turns the problems into verdicts (faults) and notices (minor findings).
 
 import type { KeyValueStore } from '@hearsay/kv'
-import { lostSourceRemedy } from '@hearsay/kv/internal'
+import { lostSourceRemedy, restartProblems } from '@hearsay/kv/internal'
 import type { MemberlistWarning } from '@hearsay/memberlist'
 import { isVisitor } from 'hearsay/internal'
 import type { DataDirectory } from '../disk/data-directory.ts'
@@ -27,7 +27,7 @@ interface Parts {
   readonly store: KeyValueStore
   readonly node: Pick<AgentNode, 'isLost' | 'localFailure'> | undefined
   readonly data: DataDirectory | undefined
-  readonly readiness: Pick<Readiness, 'firstCopy' | 'reasons'>
+  readonly readiness: Pick<Readiness, 'contact' | 'firstCopy' | 'reasons'>
   readonly forgetFailedMs: number
 }
 
@@ -84,8 +84,9 @@ export class OwnProblems implements Disposable {
   }
 
   private copyProblems(): Problem[] {
-    const names = this.readiness.firstCopy.lostSources
-    if (names.length === 0) return []
+    const { contact, firstCopy } = this.readiness
+    const names = firstCopy.lostSources
+    if (names.length === 0) return contact.touch ? restartProblems(contact.touch) : []
     return [{ code: 'kv-copy-interrupted', text: lostSourceRemedy(names), isCertain: true }]
   }
 

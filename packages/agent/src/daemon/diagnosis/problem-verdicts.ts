@@ -151,7 +151,7 @@ function wordsOf(
       return {
         text: `${namesText(others)} ${others.length === 1 ? 'has' : 'have'} not come back since ${names} restarted.`,
         why: `${why} Keys that no other member has stored are missing meanwhile.`,
-        steps: steps.absent(other),
+        steps: steps.absent(others),
       }
     case 'address-unreachable':
       return {
@@ -162,6 +162,12 @@ function wordsOf(
     case 'kv-copy-interrupted':
       return {
         text: `${names} may lack keys, because a member went away during the copy.`,
+        why,
+        steps: steps.readLog(),
+      }
+    case 'kv-out-of-touch':
+      return {
+        text: `${names} ${isOne ? 'refuses' : 'refuse'} conditional writes, because other stores have not come back.`,
         why,
         steps: steps.readLog(),
       }
