@@ -18,9 +18,10 @@ describe('the dashboard and the agent', () => {
   it('use the same diagnosis verdicts and recommended steps, and each has a Chinese translation', () => {
     expect(verdictCodes.filter((code) => !(code in chineseVerdicts))).toEqual([])
     const figure = { host: '10.0.0.1', port: 1, sinceMs: 0, hasLinks: true, isStuck: false }
-    const { label, ownLabel, unusedKey, ...others } = steps
+    const { absent, label, ownLabel, unusedKey, ...others } = steps
     const all = [
       ...[label, ownLabel].flatMap((make) => make(figure)),
+      ...absent(['a', 'b']),
       ...unusedKey('a', 'b'),
       ...Object.values(others).flatMap((make) => make('a', { ...figure, http: '10.0.0.1:2' })),
     ]
