@@ -102,7 +102,8 @@ function bytesOf({ text }: Draft): Uint8Array<ArrayBuffer> {
 }
 
 function reportSaved(key: string, version: string): void {
-  copiedFrom.delete(key)
+  // The user may paste the same text again. The save has settled only the changes up to its version.
+  if (copiedFrom.has(key)) copiedFrom.set(key, { version })
   lastSaved.value = { key, version }
   say(t('keyWritten', { key }))
 }

@@ -3,13 +3,14 @@ import { beginEdit } from '../../src/logic/edited-text.ts'
 import { importInPage } from '../page.ts'
 import { IN_AN_HOUR, NOON, OneKey } from './one-key.ts'
 
-const [{ drafts, saveDraft, setDraft }, { KeyWriter }, { heardAt }] = await importInPage(() =>
-  Promise.all([
-    import('../../src/state/drafts.ts'),
-    import('../../src/state/key-writer.ts'),
-    import('../../src/state/connection.ts'),
-  ]),
-)
+const [{ copiedFrom, drafts, saveDraft, setDraft }, { KeyWriter }, { heardAt }] =
+  await importInPage(() =>
+    Promise.all([
+      import('../../src/state/drafts.ts'),
+      import('../../src/state/key-writer.ts'),
+      import('../../src/state/connection.ts'),
+    ]),
+  )
 
 /** At noon, the user has changed the key from `first` to `mine`. */
 function editing(fields = {}) {
@@ -20,6 +21,7 @@ function editing(fields = {}) {
   setDraft('k', { text: beginEdit('mine'), over, writer: new KeyWriter(), ...fields })
   onTestFinished(() => {
     setDraft('k', undefined)
+    copiedFrom.clear()
     heardAt.value = 0
   })
   const save = (shown = key.stored) =>
@@ -33,6 +35,18 @@ describe('saveDraft', () => {
     await save()
     expect(key.text).toBe('mine')
     expect(draft()).toBeUndefined()
+  })
+
+  it('ties copied text to the saved version, so that a second paste overwrites no later change', async () => {
+    const { key, save } = editing()
+    copiedFrom.set('k', key.stored)
+    await save()
+    expect(copiedFrom.get('k')).toEqual({ version: 'v2' })
+  })
+
+  it('ties no later paste to the saved version if nothing was copied', async () => {
+    await editing().save()
+    expect(copiedFrom.has('k')).toBe(false)
   })
 
   it('keeps text that was typed during the save', async () => {
