@@ -19,7 +19,7 @@ export interface WriteOptions {
   readonly ttl?: string | undefined
   /** When the key expires, as an ISO time. An alternative to `ttl`. */
   readonly expires?: string | undefined
-  /** How many other members must confirm the write before the agent replies. */
+  /** How many other members must confirm the write. By default, the agent waits for one if it can. */
   readonly acks?: number | undefined
 }
 
@@ -68,7 +68,7 @@ export class KeyApi {
       trace: '',
       ...(ttl && { ttl }),
       ...(expires && { expires }),
-      ...(acks && { acks: String(acks) }),
+      ...(acks !== undefined && { acks: String(acks) }),
     }
     const { version } = await this.client.json<{ version: string }>(address('/', query), {
       method: 'PUT',

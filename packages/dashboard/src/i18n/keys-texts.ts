@@ -105,8 +105,8 @@ export const keysTexts = {
   ],
   acks: ['Required confirmations', '至少同步到几个其他成员'],
   acksHint: [
-    'Saving waits until this many other members have received the write.',
-    '保存时会等到这么多成员都已收到。',
+    'Saving waits until this many other members have received the write. Leave it empty to wait for one, if there is any.',
+    '保存时会等到这么多成员都已收到。留空时，如果有其他成员，就等其中一个收到。',
   ],
   storeFull: ['The store is full: {bytes} of {max}.', '存储已满：{bytes} / {max}。'],
   storeFullHint: [

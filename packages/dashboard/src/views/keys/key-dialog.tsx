@@ -21,7 +21,7 @@ export function KeyDialog() {
   const writer = useMemo(() => new KeyWriter(), [])
   const write = async (form: FormData): Promise<string> => {
     const key = formText(form, 'key')
-    const acks = Number(formText(form, 'acks') || '0')
+    const acks = formText(form, 'acks') === '' ? undefined : Number(formText(form, 'acks'))
     const ttl = formText(form, 'ttl').trim()
     if (ttl !== '' && Number.isNaN(parseDuration(ttl))) throw new Mistake(t('ttlInvalid'))
     const over = existing.value?.key === key ? existing.value.value : null
@@ -72,7 +72,7 @@ export function KeyDialog() {
           {(ids) => <input {...ids} name="ttl" placeholder="30s" />}
         </Field>
         <Field label={t('acks')} hint={t('acksHint')}>
-          {(ids) => <input {...ids} name="acks" type="number" min={0} max={1024} placeholder="0" />}
+          {(ids) => <input {...ids} name="acks" type="number" min={0} max={1024} />}
         </Field>
       </div>
       {existing.value !== undefined && (
