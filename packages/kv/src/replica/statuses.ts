@@ -187,6 +187,8 @@ export class Statuses {
     if (at.now < peer.nextStatusAt && this.core.isMoving(peer.name)) return false
     if (touch.isRestarting && (peer.isInTouch === undefined || touch.counts(peer.claims)))
       return true
+    // A peer that was in touch may lose touch a moment after us, and must then not speak for others.
+    if (peer.isInTouch === true && touch.counts(peer.claims)) return true
     if (at.now < peer.nextComparisonAt) return false
     return peer.differences === 1 || !peer.isCaughtUpWith || sources.isUntried(peer)
   }

@@ -170,6 +170,26 @@ it('A store that is outnumbered by replaced hosts follows their successor, but n
   expect(await tryWrite(hosts[0])).toMatchObject({ holders: ['host4'] })
 })
 
+it('The smaller side of a split does not follow a peer that noticed the split late', async () => {
+  const { cluster, hosts, tryWrite } = await joined({}, {})
+  await tryWrite(hosts[0])
+  await cluster.elapse(10_000)
+  const [early, ...late] = hosts.map(({ store }) => store.replica)
+  const report = (replicas, tell) => {
+    for (const { touch } of replicas) for (const name of 'abc') tell(touch, name)
+  }
+  const claims = { answersConditions: true }
+  report([early, ...late], (touch, name) => touch.present({ name, address: name, claims }))
+  report([early], (touch, name) => touch.failed(name))
+  await cluster.until(() => early.peers.all.some(({ isInTouch }) => isInTouch))
+  report(late, (touch, name) => touch.failed(name))
+  // Among many stores, the regular questions may skip a peer until gossip has forgotten the others.
+  await cluster.elapse(2_000)
+  report([early, ...late], (touch, name) => touch.gossipForgot(name))
+  await cluster.elapse(1_000)
+  expect(await tryWrite(hosts[0])).toMatchObject({ code: 'ERR_KV_INCOMPLETE' })
+})
+
 it('A new store waits for the keys of a store that its seed suspects', async () => {
   const { cluster, start } = virtualHosts()
   const { list: holder, store } = await start(2, openNativeStore())
