@@ -140,7 +140,8 @@ for (const [first, second] of pairs) {
       const two = await kinds[second].start(cluster, 'two', one)
       await two.comesToHave('before', 'the join')
       await two.comesToHave('quotes "and" \\ <tags> \u2028', 'grün\n\u0000 \u{1f40d}')
-      assert.equal(await two.get('gone'), '')
+      // The example still gossips both the write and the delete, and a read can fall between them.
+      await two.comesToHave('gone')
       await two.add('from two', 'as well')
       const three = await kinds[first].start(cluster, 'three', two)
       for (const key of ['before', 'from two']) await three.comesToHave(key, await two.get(key))

@@ -9,6 +9,7 @@ import {
   temporaryFolder,
   until,
 } from '../../support/index.ts'
+import { untilWatched } from '../../support/watches.ts'
 
 const TOKEN = 'a-token-for-this-test'
 const env = { HEARSAY_TOKEN: TOKEN, HEARSAY_JOIN: undefined }
@@ -38,7 +39,7 @@ async function agentsWithDisks(count) {
     async () => (await call(agents[0], path, { method: 'PUT', body: '0' })).ok,
   )
   for (const agent of agents) await until('it takes a condition', async () => (await add(agent)).ok)
-  return { agents, folders, start }
+  return { agents, folders, hosts, start }
 }
 
 async function stopInTurn([first, last]) {
@@ -76,10 +77,25 @@ it('an agent whose peer is gone for good goes on without members.json and --join
 })
 
 it('the survivor of two takes conditional writes once it has seen the other crash', async () => {
-  const { agents } = await agentsWithDisks(2)
+  const { agents, hosts } = await agentsWithDisks(2)
+  await untilWatched(hosts[1], 1)
   await agents[1].kill()
   await agents[0].event({ event: 'fail' })
   await until('it takes a condition', async () => (await add(agents[0])).ok)
+})
+
+it('a stopping agent exits with 0 if its only peer crashes during the handover', async () => {
+  const { agents, hosts } = await agentsWithDisks(2)
+  const [goes, stays] = agents
+  await untilWatched(hosts[1], 1)
+  stays.signal('SIGSTOP')
+  await call(goes, '/v1/kv/unsent', { method: 'PUT', body: '' })
+  const stopped = goes.stop()
+  await until('it is leaving', async () =>
+    (await (await goes.fetch('/readyz')).text()).includes('leaving'),
+  )
+  await stays.kill()
+  expect(await stopped).toBe(0)
 })
 
 it('no conditional write fails while the only other agent restarts', async () => {

@@ -91,14 +91,6 @@ describe('An agent that is stopped right after its writes', () => {
     expect(Number(/reached stays within (\d+) ms/.exec(text)[1])).toBeGreaterThan(3_000)
   })
 
-  test('exits with 0 if its peer crashes during the handover', async () => {
-    const { stays, goes } = await writtenAlone()
-    goes.signal('SIGTERM')
-    await goes.narrated('Leaving')
-    stays.signal('SIGKILL')
-    expect(await goes.ended).toBe(0)
-  })
-
   test('fails `hearsay leave`, and exits with 1, if its peer does not accept those writes', async () => {
     const { goes } = await writtenAlone()
     const { http } = await goes.event('ready')
