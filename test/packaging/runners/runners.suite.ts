@@ -28,6 +28,8 @@ const jest = ['../node_modules/jest/bin/jest.js', '--testTimeout=60000']
 const vitest = ['../node_modules/vitest/vitest.mjs', 'run', '--globals', '--testTimeout=60000']
 /** Without this option, Vitest would find the configuration of our own tests. */
 vitest.push('--config=vitest.config.mjs')
+/** With another lock file, Vitest would clear the cache that our own running tests are reading. */
+vitest.push('--fsModuleCachePath=.vitest-cache')
 const nodeTest = ['--test', '--test-reporter=tap']
 
 it.for([
