@@ -1,4 +1,5 @@
 // The suites on real processes, one project each: npm run suite -- [FILE] [-t NAME]
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { lockVersions } from '../../../scripts/check/versions.ts'
 import unitTests from '../../../vitest.config.ts'
@@ -25,6 +26,8 @@ export default defineConfig({
         root,
         include: [...files],
         pool: reason === undefined ? isolatedPool : 'forks',
+        // These suites open a storage from the sources, and its thread must load TypeScript too.
+        execArgv: name === 'store' ? ['--import', join(root, 'scripts/typescript.mjs')] : [],
         setupFiles: ['test/support/runner/setup.ts'],
         // Generous, so that a busy machine fails no test.
         testTimeout: 1_200_000,
