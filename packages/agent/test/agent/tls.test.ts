@@ -111,7 +111,7 @@ describe('A command', () => {
     return [exitCode, failure.message.replace(url, 'URL')]
   }
 
-  test.for([
+  test.for<[object, string]>([
     [{ until: 2001 }, 'has expired'],
     [{ from: 2998 }, 'is not valid yet'],
     [{ host: 2 }, 'is not for 127.0.0.1'],

@@ -141,7 +141,7 @@ describe('An agent that is cut off', () => {
     await store.put('config/b', 'new')
     let text = ''
     for await (const part of later.body) {
-      text += Buffer.from(part)
+      text += Buffer.from(part).toString()
       if (text.includes('config/b')) break
     }
     expect(text).toContain('config/b')

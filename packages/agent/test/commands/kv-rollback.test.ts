@@ -48,7 +48,7 @@ async function agentWith(keys = saved, open = openNativeStore) {
   /** Imports the file. `onCall` sees each request before the agent does. */
   const restore = async (flags = [], { onCall = () => {}, variables = {} } = {}) => {
     const pass = async (request, reply) => {
-      await onCall(request, reply)
+      await Promise.resolve(onCall(request, reply))
       api.answer(request, reply)
     }
     const at = { host: '127.0.0.1', port: 0 }
@@ -186,7 +186,7 @@ describe('hearsay kv import --prune', () => {
       { key: 'lasts', value },
       { key: 'same', value, expiresAt: later },
     ])
-    writeFileSync(file, headerLine() + lines + lastLine(4, { prefix: '', complete: true }))
+    writeFileSync(file, headerLine() + String(lines) + lastLine(4, { prefix: '', complete: true }))
     expect(JSON.parse((await restore(['--prune'])).stdout)).toMatchObject({
       changed: ['expires', 'lasts'],
       deleted: ['expired'],
@@ -201,7 +201,7 @@ describe('hearsay kv import --prune', () => {
     // A value of this size is sent in a request of its own.
     const value = Buffer.alloc(1_048_576)
     const { lines } = partOf([{ key: 'key', value, expiresAt: '2020-01-01T00:00:00Z' }])
-    writeFileSync(file, headerLine() + lines + lastLine(1, { prefix: '', complete: true }))
+    writeFileSync(file, headerLine() + String(lines) + lastLine(1, { prefix: '', complete: true }))
     const methods = new Set()
     const onCall = ({ method }, reply) => {
       methods.add(method)

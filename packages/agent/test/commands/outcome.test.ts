@@ -124,7 +124,7 @@ describe.each(['members', 'ping bob'])('`%s`, which changes nothing,', (line) =>
 describe('A command with several requests', () => {
   test('`kv import` does not claim that nothing was imported if its first answer is lost', async () => {
     const { lines } = partOf([{ key: 'a', value: Buffer.from('1') }])
-    const stdin = headerLine() + lines + lastLine(1, { prefix: '', complete: true })
+    const stdin = headerLine() + String(lines) + lastLine(1, { prefix: '', complete: true })
     const failure = await failureOf(
       'kv import',
       (await serverAt(drop)).at,

@@ -158,8 +158,10 @@ export abstract class BaseStore implements AsyncDisposable {
   delete(key: string, options: WriteOptions = {}): Promise<WriteResult> {
     const write = (): Promise<WriteResult> => this.write(key, undefined, checkVersionGiven(options))
     // The delete may have failed with a batch that did not fit. The second attempt gets its own batch.
-    const again = (error: unknown): Promise<WriteResult> =>
-      this.saver.isDiskFull && error === this.refusal ? write() : Promise.reject(error)
+    const again = (error: unknown): Promise<WriteResult> => {
+      if (this.saver.isDiskFull && error === this.refusal) return write()
+      throw error
+    }
     return this.counted(() => write().catch(again))
   }
 

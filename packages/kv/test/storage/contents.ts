@@ -45,7 +45,9 @@ export function openFolder(directory: string) {
   const { damage, meta } = folder.open(() => undefined)
   const entries = Array.from(folder.contents.parts(), (part) => entriesIn(part.slice().buffer))
   const found: Record<string, string> = Object.fromEntries(
-    entries.flat().map(({ key, record }) => [`${Buffer.from(key)}`, `${Buffer.from(record)}`]),
+    entries
+      .flat()
+      .map(({ key, record }) => [Buffer.from(key).toString(), Buffer.from(record).toString()]),
   )
   return {
     folder,

@@ -62,7 +62,7 @@ describe.each([
     const store = await alone(open)
     const change = vi.fn(async (entry) => addOne(entry))
     const results = await Promise.all([1, 2, 3].map(() => store.update('key', change)))
-    expect(results.map(({ value, existed }) => `${value} ${existed}`)).toEqual([
+    expect(results.map(({ value, existed }) => `${String(value)} ${existed}`)).toEqual([
       '1 false',
       '2 true',
       '3 true',

@@ -40,7 +40,8 @@ function* dataBlocks(table: Buffer): Generator<Block> {
   const [, , start, length] = Array.from({ length: 4 }, () => footer.number())
   const index = blockAt(table, start, length)
   if (!index.isIntact || !table.subarray(-MAGIC.length).equals(MAGIC)) {
-    return yield* searchBlocks(table)
+    yield* searchBlocks(table)
+    return
   }
   for (const [, value] of pairsIn(index.content)) {
     const place = new Cursor(value)

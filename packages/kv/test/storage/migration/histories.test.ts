@@ -34,7 +34,7 @@ test('The migration finds the same records as LevelDB, after random writes, comp
 
     // A power failure tears the newest log, and loses the witness and the deletion of some files.
     const log = old.files('.log').at(-1)
-    truncateSync(log, seed % (statSync(log).size + 1))
+    truncateSync(log, seed % (Number(statSync(log).size) + 1))
     rmSync(join(old.path, 'confirmed'))
     const folder = earlier[seed % earlier.length]
     for (const [index, name] of readdirSync(folder).entries()) {

@@ -101,7 +101,7 @@ describe('A migration', () => {
         count = 0
         const refuse = (call: string, [target, flags]: unknown[]): void => {
           const needsNoRoom =
-            call === 'rmSync' || flags === 'r' || /^(PRAGMA|ROLLBACK)/.test(`${target}`)
+            call === 'rmSync' || flags === 'r' || /^(PRAGMA|ROLLBACK)/.test(String(target))
           if (!needsNoRoom && fails(count++, first))
             throw new Error('ENOSPC: no space left on device')
         }
@@ -136,7 +136,8 @@ describe('A migration', () => {
       const old = await oldDirectory()
       const folder = folderAt(old.path)
       const refuse = (call: string, [sql]: unknown[]): void => {
-        if (call === 'exec' && `${sql}`.includes('BEGIN')) throw new Error('read-only file system')
+        if (call === 'exec' && String(sql).includes('BEGIN'))
+          throw new Error('read-only file system')
       }
       watchingFileCalls(refuse, () => folder.open(() => {}))
       if (writer === 'an earlier release') await old.write([{ ed: '1' }])
