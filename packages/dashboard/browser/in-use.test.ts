@@ -43,7 +43,7 @@ async function startReplica(name: string, port = 0): Promise<Program> {
   return replica
 }
 
-/** Imports 1,000 keys for each number, into 39 folders. The statuses and the jobs make 41. */
+/** Imports 1,000 keys for each number, into 39 folders. The statuses make 40, and the jobs are hidden. */
 async function importThousands(from: number, to: number): Promise<void> {
   for (let batch = from; batch < to; batch++) {
     const lines = Array.from({ length: 1_000 }, (_, index) => {
@@ -134,7 +134,7 @@ it('saving a value keeps its expiry', async () => {
   await expect.poll(stored).toEqual(['two', expires])
 })
 
-it('the Keys view lists all 41 folders when it is open in three browser tabs at once', {
+it('the Keys view lists all 40 folders when it is open in three browser tabs at once', {
   timeout: 180_000,
 }, async () => {
   const first = await pages.open(`${far.url}/#/keys`)
@@ -142,7 +142,7 @@ it('the Keys view lists all 41 folders when it is open in three browser tabs at 
   for (const tab of others) await tab.goto(first.url())
   for (const tab of [first, ...others]) {
     await tab.locator('.folders').waitFor({ timeout: 90_000 })
-    expect(await tab.locator('.folders button').count()).toBe(41)
+    expect(await tab.locator('.folders button').count()).toBe(40)
     expect(await tab.getByText('Not connected').count()).toBe(0)
   }
 })
