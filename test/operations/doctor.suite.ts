@@ -290,8 +290,8 @@ const faults = [
   },
   {
     name: 'a saved member has not come back after a power cut',
-    exitCode: 0,
-    cause: /^b has not come back since a restarted/,
+    exitCode: 1,
+    cause: /^a refuses conditional writes.*hearsay forget b/,
     arrange: afterPowerCut,
   },
   {
@@ -371,7 +371,7 @@ const harmless = [
     arrange: async (site) => {
       const disk = disks()
       const a = await afterPowerCut(site, disk)
-      expect((await hearsay(a, 'doctor')).lines[0]).toMatch(/^! b has not come back/)
+      expect((await hearsay(a, 'doctor')).lines[0]).toMatch(/^✗ a refuses conditional writes/)
       expect(await hearsay(a, 'forget', 'b')).toEqual({ exitCode: 0, lines: ['b is forgotten.'] })
       expect((await findingsOf(a)).join()).not.toContain('come back')
       await a.kill()

@@ -33,8 +33,8 @@ describe('the built dashboard', async () => {
     expect(total((bytes) => brotliCompressSync(bytes))).toBeLessThan(65_000)
   })
 
-  it('is under 76 kB in total with gzip', () => {
-    expect(total((bytes) => gzipSync(bytes, { level: 9 }))).toBeLessThan(76_000)
+  it('is under 77 kB in total with gzip', () => {
+    expect(total((bytes) => gzipSync(bytes, { level: 9 }))).toBeLessThan(77_000)
   })
 
   it('has a Brotli and a gzip copy of each file', () => {

@@ -52,7 +52,8 @@ const causes: ReadonlyMap<string, readonly string[]> = new Map([
     'store-behind',
     ['address-unreachable', 'name-conflict', 'link-unreachable', 'local-failure', 'stuck'],
   ],
-  ['absent-member', ['wrong-key']],
+  ['kv-out-of-touch', ['wrong-key']],
+  ['absent-member', ['wrong-key', 'kv-out-of-touch']],
 ])
 
 /** @param known the verdicts that were derived from the rest of the snapshot */
