@@ -30,7 +30,7 @@ export class MemberFollower implements Disposable {
     const { list, touch } = this
     if (type === 'join' || type === 'update') touch.present(identityOf(member))
     else if (type === 'forget') touch.gossipForgot(member.name)
-    else if (type === 'fail' && !this.isReplaced(member)) touch.failed(member.name)
+    else if (type === 'fail' && !isReplaced(member, list.members)) touch.failed(member.name)
     // Of two stores that stop together, at least one must remember the other. Each could otherwise
     // restart alone, and take itself for the last.
     else if (type === 'fail' || (type === 'leave' && !list.internal.hasStopped)) {
@@ -39,13 +39,17 @@ export class MemberFollower implements Disposable {
   }
 
   private readonly ended = (name: string): void => this.touch.ended(name)
+}
 
-  /** A process that restarts under a new name can join before its old name is declared failed. */
-  private isReplaced({ name, host, port }: Member): boolean {
-    return this.list.members.some(
-      (other) => other.name !== name && other.host === host && other.port === port,
-    )
-  }
+/**
+ * Whether another live member has this member's address, which usually means a restart under a new
+ * name. The new process can join before the old name is declared failed.
+ */
+export function isReplaced(
+  { name, host, port }: Pick<Member, 'name' | 'host' | 'port'>,
+  members: readonly Member[],
+): boolean {
+  return members.some((other) => other.name !== name && other.host === host && other.port === port)
 }
 
 function identityOf({ name, host, port, speaks }: Member): StoreIdentity {

@@ -1,4 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { isReplaced } from '@hearsay/kv/internal'
 import { channels, type Member, type MemberlistEvent } from '@hearsay/memberlist'
 import { isVisitor } from 'hearsay/internal'
 import type { MemberJson } from '../../contract/schemas.ts'
@@ -215,14 +216,8 @@ export class FailureTracker implements Disposable {
     }
   }
 
-  /**
-   * Whether another member now has this member's address, which usually means a restart under a new
-   * name.
-   */
-  private isReplaced({ name, host, port }: Member | MemberJson): boolean {
-    return this.options.list.members.some(
-      (other) => other.name !== name && other.host === host && other.port === port,
-    )
+  private isReplaced(member: Member | MemberJson): boolean {
+    return isReplaced(member, this.options.list.members)
   }
 
   private readonly probed = (message: unknown): void => {
