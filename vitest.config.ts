@@ -1,8 +1,7 @@
 import { availableParallelism } from 'node:os'
-import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { parseCLI } from 'vitest/node'
-import { sources } from './scripts/typescript-hooks.mjs'
+import { alias } from './test/support/runner/alias.ts'
 import { BriefReporter } from './test/support/runner/reporter.ts'
 import { filesOf, tags, testsOf } from './test/support/runner/tags.ts'
 
@@ -19,12 +18,7 @@ const select = isQuick || hasProject ? testsOf : filesOf
 
 // Tests run on the sources, so that `npm test` needs no build.
 export default defineConfig({
-  resolve: {
-    alias: [...sources].map(([name, path]) => ({
-      find: new RegExp(`^${RegExp.escape(name)}$`),
-      replacement: join(import.meta.dirname, 'scripts', path),
-    })),
-  },
+  resolve: { alias },
   test: {
     // Node's own loader imports the sources. It is faster than Vite but has no `vi.mock`.
     // Coverage goes through Vite, because Vitest counts more as covered with Node's loader.

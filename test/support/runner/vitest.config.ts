@@ -1,10 +1,11 @@
 // The suites on real processes, one project each: npm run suite -- [FILE] [-t NAME]
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { parseCLI } from 'vitest/node'
 import { lockVersions } from '../../../scripts/check/versions.ts'
-import unitTests from '../../../vitest.config.ts'
 import { root } from '../agent.ts'
 import { obstacle } from '../isolation.ts'
+import { alias } from './alias.ts'
 import { isolatedPool } from './pool.ts'
 import { findSuites } from './suites.ts'
 
@@ -12,15 +13,22 @@ lockVersions()
 const reason = await obstacle()
 if (reason !== undefined) console.warn(`${reason} Suites run on this machine's network.`)
 
+// Each project starts a Vite server. A check names its files in full, and so needs only one.
+const { filter } = parseCLI(['vitest', ...process.argv.slice(2)], { allowUnknownOptions: true })
+const suites = findSuites()
+const named = suites.filter(
+  ({ files }) => filter.length > 0 && filter.every((file) => files.includes(file)),
+)
+
 export default defineConfig({
   test: {
     root,
     reporters: ['verbose'],
     maxWorkers: reason === undefined ? 2 : 1,
-    projects: findSuites().map(({ name, files }) => ({
+    projects: (named.length > 0 ? named : suites).map(({ name, files }) => ({
       // Each project would otherwise evaluate this file again.
       extends: false,
-      resolve: { ...unitTests.resolve },
+      resolve: { alias },
       test: {
         name,
         root,
