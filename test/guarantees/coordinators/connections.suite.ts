@@ -131,7 +131,9 @@ it('the PostgreSQL coordinator does not crash pgbouncer when the server is slow 
     await client.query('SELECT pg_stat_clear_snapshot()')
     return (await client.query(`SELECT FROM pg_stat_activity WHERE ${where}`)).rowCount
   }
-  const waiting = () => count(`wait_event_type = 'Lock' AND application_name = '${name}'`)
+  // The sweep that follows the first claim may wait for the table too.
+  const isClaim = `application_name = '${name}' AND query LIKE '%AS claim%'`
+  const waiting = () => count(`wait_event_type = 'Lock' AND ${isClaim}`)
   await client.query('BEGIN; LOCK TABLE hearsay_claims')
   const caller = new AbortController()
   const claim = connection.leases.claim(job, caller.signal).catch(String)
