@@ -3,6 +3,7 @@
 import { RateLimiterHearsay } from 'hearsay/rate-limiter-flexible'
 import { expect, it } from 'vitest'
 import { structureOf, testOf } from '../../packages/memberlist/src/arguments/shape.ts'
+import { IS_ALL } from '../support/variants.ts'
 import { checkedCalls, errorOf, signatures } from './public-calls.ts'
 
 /** Functions, because a call may keep or change the value that it gets. */
@@ -59,7 +60,10 @@ function valuesFor(shape) {
 /** Errors of JavaScript and Node name neither the option nor a remedy. */
 const isRaw = (error) => error instanceof TypeError || error instanceof RangeError
 
-it.each(checkedCalls)('%s answers no wrong value with a raw error', async (call) => {
+/** These take the same scenario as `simulate`, and run it for each of its many fields. */
+const calls = checkedCalls.filter((call) => IS_ALL || !/simulator:(shrink|traceAround)$/.test(call))
+
+it.each(calls)('%s answers no wrong value with a raw error', async (call) => {
   const raw = []
   for (const [index, parameter] of Object.values(signatures[call.split(':')[1]]).entries()) {
     for (const { shape, path } of placesOf(parameter, [index])) {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { needs } from '../support/platform.ts'
+import { slowIt } from '../support/variants.ts'
 
 const root = join(import.meta.dirname, '../..')
 const COPIED = ['*package*.json', 'README.md', '*/src/version.ts', 'scripts/packages/release.mjs']
@@ -55,7 +56,7 @@ describe('npm run release', () => {
     expect(JSON.parse(read('package-lock.json')).packages['packages/kv'].version).toBe('7.10.0')
   })
 
-  it('promotes a release candidate, with its notes', () => {
+  slowIt('promotes a release candidate, with its notes', () => {
     const { git, read, release } = createRepository('- A fix.')
     for (const version of ['7.10.0-rc.1', 'minor']) {
       const { status, stderr } = release(version)

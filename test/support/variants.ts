@@ -10,6 +10,6 @@ export function variants<const Variant>(first: Variant, ...others: Variant[]): V
 }
 
 /** A test that only `--all` runs. CI does not list it as skipped, since nothing is missing there. */
-export function slowIt(name: string, test: () => Promise<void>): void {
+export function slowIt(name: string, test: () => Promise<void> | void): void {
   if (IS_ALL) it(name, test)
 }

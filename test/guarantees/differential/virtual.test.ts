@@ -18,7 +18,7 @@ import { hearsayClient, nameOf } from './hearsay-client.ts'
 import { type Act, generate, HEAP_MIB, HEAVY_ACTS, LIGHT_ACTS, PROCESSES } from './program.ts'
 import { Runner } from './runner.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? (IS_ALL ? 12 : 4))
+const SEEDS = Number(process.env['SEEDS'] ?? (IS_ALL ? 12 : 2))
 
 /** The states of a host. A busy one has to keep up within a few of its steps. */
 const HOSTS = {

@@ -1,6 +1,7 @@
 // @module-tag simulation
 import { columnOf, lossyMembers } from '@hearsay/virtual'
 import { describe, expect, it } from 'vitest'
+import { IS_ALL } from '../../../../test/support/variants.ts'
 import { goRules, type Rules } from '../../src/core/rules.ts'
 import { limits } from '../../src/limits.ts'
 import { ack, alive, suspect } from './messages.ts'
@@ -94,8 +95,9 @@ describe('a member that loses 80% of its outgoing packets', () => {
     [...Array(count).keys()].filter((seed) => failuresOfOthers(seed, rules).length > 0)
 
   // A refutation can miss a member, so the share of such runs is small, but need not be zero.
-  it('causes a healthy member to be declared dead in at most 2 of 20 runs', () => {
-    expect(seedsWithFailures(20).length).toBeLessThanOrEqual(2)
+  it('causes a healthy member to be declared dead in at most one run in ten', () => {
+    const runs = IS_ALL ? 20 : 10
+    expect(seedsWithFailures(runs).length).toBeLessThanOrEqual(runs / 10)
   })
 
   it("causes healthy members to be declared dead in every run under Go's rules", () => {

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { pickRecipients, sendState } from '../../src/core/gossip/direct.ts'
 import { goRules, ourRules, type Rules } from '../../src/core/rules.ts'
 import { announceSelf } from '../../src/core/self.ts'
@@ -690,7 +691,7 @@ describe('a newcomer', () => {
 describe('a join, a change and a leave in a quiet cluster', { tags: 'simulation' }, () => {
   const kinds = ['join', 'change', 'leave'] as const
 
-  it.each([3, 9, 30, 100])('each reach all of %i members within 60 ms', (members) => {
+  it.each([3, 9, ...variants(30, 100)])('each reach all of %i members within 60 ms', (members) => {
     const times = newsTrials({ members, newcomers: 20, seed: members })
     for (const kind of kinds) expect(Math.max(...times[kind]), kind).toBeLessThanOrEqual(60)
   })

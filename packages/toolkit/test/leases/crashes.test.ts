@@ -1,14 +1,10 @@
 // @module-tag simulation
 import { describe, expect, it } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { codesOf, deploy, Runs, untilAborted, winners } from './support.ts'
 
 describe.each(['crash', 'powerOff'])('after the %s', (end) => {
-  it.each([
-    [1, 2],
-    [2, 3],
-    [4, 5],
-    [5, 9],
-  ])(
+  it.each([[1, 2], [2, 3], ...variants([4, 5], [5, 9])])(
     'of the oldest %i of %i processes, claims stay taken, and their lock and singleton move within 10 s',
     async (count, size) => {
       const { world, all } = await deploy(size)

@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { untilAborted } from './support.ts'
 
@@ -60,7 +61,9 @@ const holders = {
   },
 }
 
-describe.each([false, true])('the next holder of a lease (coordinator: %s)', (hasCoordinator) => {
+const STORES = variants(false, true)
+
+describe.each(STORES)('the next holder of a lease (coordinator: %s)', (hasCoordinator) => {
   it.each(Object.keys(holders))(
     'sees the map writes of the previous %s holder, even over a stalled link',
     async (kind) => {
@@ -82,7 +85,7 @@ describe.each([false, true])('the next holder of a lease (coordinator: %s)', (ha
   )
 })
 
-describe.each([false, true])(
+describe.each(variants(true, false))(
   'while the event loop of one process is blocked (coordinator: %s),',
   (hasCoordinator) => {
     const large = 'x'.repeat(200_000)

@@ -18,7 +18,7 @@ function workInSteps(process: VirtualProcess, stepMs: number) {
   }
 }
 
-it.each([0, 700, 1_400, 2_100])(
+it.each(variants(700, 0, 1_400, 2_100))(
   'a lock holder keeps a 12 s lease while its event loop repeatedly blocks for 4.8 s (first block after %i ms)',
   { tags: 'simulation' },
   async (delayMs) => {
@@ -99,12 +99,9 @@ describe('a lock holder with a lease of one minute', () => {
   )
 })
 
-describe.each([
-  [2, 0],
-  [2, 1],
-  [3, 0],
-  [3, 2],
-])('in a cluster of %i, process %i', (count, index) => {
+const PLACES = [[2, 1], ...variants([3, 0], [2, 0], [3, 2])]
+
+describe.each(PLACES)('in a cluster of %i, process %i', (count, index) => {
   it.each([2_400, 2_900, 4_000, 5_500, 8_000])(
     'can repeatedly block its event loop for %i ms without making another process lose a lease or wait 10 s',
     { tags: 'simulation' },
@@ -146,7 +143,7 @@ describe.each([
 ])('a lock holder whose event loop repeatedly blocks for $stepMs ms', ({ leaseMs, stepMs }) => {
   const options = { leaseMs, drainTimeoutMs: Math.max(25_000, 10_000 + 6 * stepMs) }
   const cases = ['a', 'z'].flatMap((prefix) =>
-    [2, ...variants(3, 5)].flatMap((count) =>
+    variants(3, 2, 5).flatMap((count) =>
       [true, false].map((surges) => ({ prefix, count, surges })),
     ),
   )
@@ -258,7 +255,7 @@ describe.each([
   { count: 3, stepMs: 2_400 },
   { count: 2, stepMs: 1_500 },
 ])('during a deploy that removes the coordinator from $count processes', ({ count, stepMs }) => {
-  it.each([0, 600, 1_200, 1_800])(
+  it.each(variants(600, 0, 1_200, 1_800))(
     `a lock holder keeps its lease while its event loop repeatedly blocks for ${stepMs} ms (deploy delayed by %i ms)`,
     { tags: 'simulation' },
     async (delayMs) => {
@@ -276,12 +273,7 @@ describe.each([
   )
 })
 
-it.each([
-  [2_300, 200],
-  [2_300, 400],
-  [2_500, 1_000],
-  [2_500, 1_900],
-])(
+it.each(variants([2_500, 1_900], [2_300, 200], [2_300, 400], [2_500, 1_000]))(
   'a lock holder keeps its lease if steps of %i ms follow a step of %i ms',
   { tags: 'simulation' },
   async (longMs, firstMs) => {
@@ -326,12 +318,7 @@ it.each(['crash', 'powerOff'] as const)(
   },
 )
 
-it.each([
-  [3, 1_900],
-  [4, 1_900],
-  [5, 1_900],
-  [5, 2_400],
-])(
+it.each(variants([5, 2_400], [3, 1_900], [4, 1_900], [5, 1_900]))(
   'most of %i hosts keep their locks in steps of %i ms, while claims go on and a host is added and removed',
   { tags: 'simulation' },
   async (count, stepMs) => {

@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { IS_ALL } from '../../../../test/support/variants.ts'
 import { ExpressStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { Limiters } from '../../src/limiter/limiters.ts'
@@ -11,6 +12,9 @@ const LIMIT = 5
 const HOUR_MS = 3_600_000
 const range = (length: number) => Array.from({ length }, (_, index) => index)
 const keys = range(12).map((index) => `client ${index}`)
+
+/** Without `--all`, the longest tests take only `cluster.limiter` and one adapter. */
+const sampledHosts = Object.entries(hosts).slice(0, IS_ALL ? undefined : 2)
 
 async function start(host, size = 3, machine = {}, options = {}) {
   const world = new Deployment(1, 0.5)
@@ -54,7 +58,7 @@ it('a process reserves at most its own share of a rate limit for its unanswered 
   expect(seen.hold([take, take], 3).takes).toHaveLength(1)
 })
 
-describe.each(Object.entries(hosts))(
+describe.each(sampledHosts)(
   'a rate limit that is enforced through %s, where each key is counted by one process (its owner),',
   (name, host) => {
     /** Longer than a take waits. */

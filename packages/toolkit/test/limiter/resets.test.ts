@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { Counts } from '../../src/limiter/counts.ts'
 import { Limiters } from '../../src/limiter/limiters.ts'
@@ -42,12 +43,7 @@ const ORDERS = [
   ['delete', 'five requests', LIMIT],
   ['five requests', 'delete', 0],
 ]
-const CLOCKS = [
-  [0, 0, 0],
-  [0, 2, -2],
-  [0, -2, 2],
-  [2, 0, 0],
-]
+const CLOCKS = [[0, 0, 0], ...variants([0, 2, -2], [0, -2, 2], [2, 0, 0])]
 
 describe.each(CLOCKS)(
   'rate limiters in three processes whose wall clocks are %i, %i and %i hours ahead',
@@ -291,7 +287,9 @@ it('a process sends its peers no rate limit messages until a limiter is created'
   expect([...senders]).toEqual([all[0].name])
 })
 
-describe.each([2, 3])('among %i processes, while the owner of a key is away for 12 s,', (size) => {
+const SIZES = variants(3, 2)
+
+describe.each(SIZES)('among %i processes, while the owner of a key is away for 12 s,', (size) => {
   /** Resets all keys, takes the first process away, and uses up their limits at the second. */
   async function usedUpDuring(outage, seconds = 0) {
     const { world, all, each } = await start(flexible, Array(size).fill(0))

@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { Shutdown } from '../../src/node/lifecycle/shutdown.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 
@@ -140,11 +141,13 @@ describe('the objects of a leaving process', () => {
     expect(saved.filter(({ afterMs }) => afterMs < killTimeoutMs).length).toBe(COUNT)
   })
 
-  it.each([
-    { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 0 },
-    { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 5_000 },
-    { count: 3_000, fromMs: 1_000, toMs: 1_050, delayMs: 7_000 },
-  ])(
+  it.each(
+    variants(
+      { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 5_000 },
+      { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 0 },
+      { count: 3_000, fromMs: 1_000, toMs: 1_050, delayMs: 7_000 },
+    ),
+  )(
     'are saved before Docker kills the process, when $count independent close functions each take $fromMs to $toMs ms and start $delayMs ms after the signal',
     async ({ count, fromMs, toMs, delayMs }) => {
       const save = (id, { sleep }) => sleep(fromMs + ((id * 7_919) % (toMs - fromMs)))
@@ -154,11 +157,13 @@ describe('the objects of a leaving process', () => {
     },
   )
 
-  it.each([
-    ['8.5 s', (_, { pooled }) => pooled(50)],
-    ["more than Docker's 10 s", (_, { pooled }) => pooled(80)],
-    ['13 s for the half that has changed', (id, { pooled }) => id % 2 && pooled(150)],
-  ])(
+  it.each(
+    variants(
+      ["more than Docker's 10 s", (_, { pooled }) => pooled(80)],
+      ['8.5 s', (_, { pooled }) => pooled(50)],
+      ['13 s for the half that has changed', (id, { pooled }) => id % 2 && pooled(150)],
+    ),
+  )(
     'are all saved when 1,700 close functions share one connection pool (time needed: %s)',
     async (_, save) => {
       const { saved, stopped } = await setUpCarts(save, { sender: {}, count: 1_700 })
