@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Page, Route } from 'playwright-core'
 import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
+import { variants } from '../../../test/support/variants.ts'
 import type { KnownEvent } from '../src/api/types.ts'
 import { Agent, Cluster } from './agent.ts'
 import { Pages, phone, picture, row, visit } from './pages.ts'
@@ -69,10 +70,9 @@ async function pair(...flags: string[]): Promise<[Agent, Agent]> {
   return [a, b]
 }
 
-describe.each([
-  ['en', english],
-  ['zh', chinese],
-])('the dashboard (%s)', (locale, words) => {
+const locales = variants(['en', english], ['zh', chinese])
+
+describe.each(locales)('the dashboard (%s)', (locale, words) => {
   const open = (agent: Agent, view: string) => pages.open(`${agent.url}/#/${view}`, { locale })
 
   async function afterCrash(): Promise<[Agent, Page]> {

@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { variants } from '../../../test/support/variants.ts'
 import { Agent } from './agent.ts'
 import { confirmStep, Pages, picture, row, violations, visit } from './pages.ts'
 
@@ -53,10 +54,9 @@ const put = (body: RequestInit['body'], key = 'k') =>
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).last()
 const shownValue = (page: Page) => page.locator('.stored .bytes').last().innerText()
 
-describe.each([
-  ['en', english],
-  ['zh', chinese],
-])('the editor of a key (%s)', (locale, words) => {
+const locales = variants(['en', english], ['zh', chinese])
+
+describe.each(locales)('the editor of a key (%s)', (locale, words) => {
   async function open(stored: string) {
     await put(stored)
     const page = await pages.open(`${agent.url}/#/keys/k`, { locale })

@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { variants } from '../../../test/support/variants.ts'
 import { Agent, Cluster } from './agent.ts'
 import { Pages, picture, row, violations } from './pages.ts'
 
@@ -39,10 +40,9 @@ afterEach(async () => {
 })
 afterAll(() => pages.stop())
 
-describe.each([
-  ['en', english],
-  ['zh', chinese],
-])('the editor (%s)', (locale, words) => {
+const locales = variants(['en', english], ['zh', chinese])
+
+describe.each(locales)('the editor (%s)', (locale, words) => {
   async function open(...flags: string[]) {
     const agent = cluster.add(await Agent.start('here', ...flags))
     const put = (body: string, key = 'k') => agent.call(`kv/${key}`, { method: 'PUT', body })

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import { startAgent } from '../../../test/support/agent.ts'
 import { Process } from '../../../test/support/process.ts'
+import { variants } from '../../../test/support/variants.ts'
 import { Agent, Cluster } from './agent.ts'
 import { Pages, picture, row, violations, visit } from './pages.ts'
 
@@ -37,10 +38,9 @@ async function withKey(): Promise<Agent> {
   return holder
 }
 
-describe.each([
-  ['en', english],
-  ['zh', chinese],
-])('the dashboard (%s)', (locale, words) => {
+const locales = variants(['en', english], ['zh', chinese])
+
+describe.each(locales)('the dashboard (%s)', (locale, words) => {
   it('says that an agent without a data directory refuses writes, and offers none', async () => {
     const env = { HEARSAY_IN_MEMORY: undefined }
     const reader = await startAgent(['--join', (await withKey()).gossip], { env })

@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { variants } from '../../../test/support/variants.ts'
 import { Agent, Cluster } from './agent.ts'
 import { Pages, picture, row, violations, visit } from './pages.ts'
 
@@ -30,10 +31,9 @@ async function signIn(page: Page, token: string): Promise<void> {
   await page.keyboard.press('Enter')
 }
 
-describe.each([
-  ['en', english],
-  ['zh', chinese],
-])('the dashboard (%s)', (locale, words) => {
+const locales = variants(['en', english], ['zh', chinese])
+
+describe.each(locales)('the dashboard (%s)', (locale, words) => {
   /** The user is typing a new key when the agent restarts with tokens. */
   async function interrupted() {
     const open = cluster.add(await Agent.start('a'))
