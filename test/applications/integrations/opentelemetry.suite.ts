@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { installNpm, type Program, startProgram } from '../../support/index.ts'
+import { slowIt } from '../../support/variants.ts'
 import { createProject } from './project.ts'
 
 const [INTERNAL, SERVER, CLIENT, PRODUCER, CONSUMER] = [0, 1, 2, 3, 4]
@@ -112,7 +113,7 @@ it("the OpenTelemetry instrumentation continues a request's trace in the produce
   )
 })
 
-it('a trace continues in another process when Sentry is the OpenTelemetry SDK', async () => {
+slowIt('a trace continues in another process when Sentry is the OpenTelemetry SDK', async () => {
   const installed = await installNpm('sentry', '@sentry/node@11', '@opentelemetry/api@1')
   const project = await createProject(installed, ['@sentry', '@opentelemetry'])
   const start = (name) => startProgram(join(project, 'sentry.mjs'), { cwd: project, args: [name] })

@@ -6,7 +6,7 @@ import { Cluster } from '../../../packages/toolkit/src/cluster.ts'
 import { SliceLimit } from '../../../packages/toolkit/src/leases/slice-limit.ts'
 import { Share } from '../../../packages/toolkit/src/node/load/memory.ts'
 import { Slices } from '../../../packages/toolkit/src/node/load/slices.ts'
-import { IS_ALL } from '../../support/variants.ts'
+import { IS_ALL, slowIt, variants } from '../../support/variants.ts'
 import { adapters } from './adapters.mjs'
 import { features, withoutLoad } from './features.mjs'
 import {
@@ -47,10 +47,15 @@ it('the load tests cover every entry point of the package', () => {
   expect(uncovered(entries, imported)).toEqual([])
 })
 
+/** Every third cell has each stress and each feature several times. `--all` runs all cells. */
+const STRIDE = IS_ALL ? 1 : 3
+let cells = 0
+
 for (const [name, feature] of Object.entries({ ...features, ...adapters })) {
   if (feature.isLong && !IS_ALL) continue
   const cell = (stress, title, run) => {
-    if (feature.excused?.[stress] === undefined) it(`${name} ${title}`, run)
+    if (feature.excused?.[stress] === undefined && cells++ % STRIDE === 0)
+      it(`${name} ${title}`, run)
   }
   cell('burst', 'block the event loop only briefly in a burst on one name', () =>
     burst(feature, { names: 1, isAsync: false }),
@@ -74,7 +79,7 @@ for (const [name, feature] of Object.entries({ ...features, ...adapters })) {
 }
 
 describe('the load tests detect a deliberately introduced fault', () => {
-  it.each(['topics', 'requests', 'maps'])(
+  it.each(variants('requests', 'topics', 'maps'))(
     'when the time limit per event loop turn is removed for %s',
     async (name) => {
       onTestFinished(() => vi.restoreAllMocks())
@@ -84,7 +89,7 @@ describe('the load tests detect a deliberately introduced fault', () => {
     },
   )
 
-  it.each(['topics', 'requests', 'objects'])(
+  it.each(variants('requests', 'topics', 'objects'))(
     'when a busy process does not raise the time limit per event loop turn for %s',
     async (name) => {
       onTestFinished(() => vi.restoreAllMocks())
@@ -93,7 +98,7 @@ describe('the load tests detect a deliberately introduced fault', () => {
     },
   )
 
-  it('when the Socket.IO adapter does not count its memory', async () => {
+  slowIt('when the Socket.IO adapter does not count its memory', async () => {
     onTestFinished(() => vi.restoreAllMocks())
     vi.spyOn(Share.prototype, 'add').mockReturnValue(undefined)
     const sessions = adapters['socket.io sessions']

@@ -1,13 +1,14 @@
 import { join } from 'node:path'
 import { chromium } from 'playwright-core'
 import { expect, it } from 'vitest'
+import { findChromium } from '../../../packages/dashboard/browser/chromium.mjs'
 import { defer, installDebian, Process, root } from '../../support/index.ts'
 
 const WORDS = 60
 const whole = (by) => `${by} says: ${Array.from({ length: WORDS }, (_, n) => n + 1).join(' ')}`
 
 it('the rooms example keeps its chat and streamed answer through a reload and a deploy, and reports a crash', async () => {
-  const executablePath = await installDebian('chromium')
+  const executablePath = findChromium() ?? (await installDebian('chromium'))
   const example = new Process([process.execPath, join(root, 'scripts/example.mjs'), 'rooms'], {
     env: { WORDS: String(WORDS), WORD_MS: '150' },
   })

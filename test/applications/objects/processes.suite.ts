@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { createNetwork, startMember, startPostgres } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 
 const COUNT = 5_000
 
@@ -25,7 +26,7 @@ async function addToAll(cluster, count) {
   return [...new Set(await Promise.all(calls))]
 }
 
-it.each(['SQLite', 'PostgreSQL'])(
+it.each(variants('PostgreSQL', 'SQLite'))(
   'with leases granted by %s, 5,000 objects stay open while in use, and move to another process when theirs stops',
   async (store) => {
     const network = await createNetwork()

@@ -33,6 +33,7 @@ import {
   until,
 } from '../../support/index.ts'
 import { isIsolated } from '../../support/isolation.ts'
+import { IS_ALL, variants } from '../../support/variants.ts'
 import { buildLastRelease } from './release.ts'
 
 const MIB = 1_048_576
@@ -109,7 +110,7 @@ describe("A store's directory", () => {
     expect(await head.call('read', directory)).toEqual(intact(entries))
   })
 
-  it.skipIf(!isIsolated).each([100, 33_800])(
+  it.skipIf(!isIsolated).each(variants(100, 33_800))(
     'is only read while the disk lacks room, and migrates with the room that it asks for (values of %i bytes)',
     async (bytes) => {
       const [[last, head], disk] = [await startUsers(), temporaryFolder()]
@@ -191,7 +192,7 @@ describe("A store's directory", () => {
       maxLength: 2,
       selector: ([, name]) => name,
     })
-    for (const faults of await fc.sample(damages, { numRuns: 80, seed: 1 })) {
+    for (const faults of await fc.sample(damages, { numRuns: IS_ALL ? 80 : 15, seed: 1 })) {
       const directory = copyOf(original)
       for (const [how, name, at] of faults) harm(join(directory, name), how, at)
       const theirs = await last.call('read', copyOf(directory))
@@ -221,7 +222,9 @@ function harm(path: string, how: string, place: number): void {
   if (how === 'remove') rmSync(path)
 }
 
-describe.each(['native', 'go-example'])("An agent's data directory with --kv %s", (wire) => {
+const WIRES = variants('native', 'go-example')
+
+describe.each(WIRES)("An agent's data directory with --kv %s", (wire) => {
   const folder = wire === 'native' ? 'kv' : `kv-${wire}`
   const options = (version: 'head' | 'last') => ({ hearsay: hearsayOf(checkouts[version]) })
   const valueAt = async (agent: Agent, key: string) => (await agent.fetch(`/v1/kv/${key}`)).text()

@@ -8,6 +8,7 @@ import {
   startPostgres,
   temporaryFolder,
 } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 import { buildLastRelease } from './release.ts'
 
 let checkout: string
@@ -113,8 +114,7 @@ describe('on several hosts, a deploy from the vote of 0.16', () => {
 it.for([
   ['the vote of 0.16', 'the file'],
   ['the file', 'the vote of 0.16'],
-  ['the file', 'PostgreSQL'],
-  ['PostgreSQL', 'the file'],
+  ...variants(['the file', 'PostgreSQL'], ['PostgreSQL', 'the file']),
 ])(
   'on one host, a rolling deploy from %s to %s grants nothing in the new store until the last old process has ended',
   async ([from, to]) => {

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { describe, expect, it, vi } from 'vitest'
 import { defer, Process, root, startAgent } from '../../support/index.ts'
+import { slowIt } from '../../support/variants.ts'
 import { keepsPromises } from '../promises/on-engine.ts'
 import { coordinatorAt, openApplicationClient } from './clients.ts'
 import { engineAt } from './engines.ts'
@@ -288,6 +289,7 @@ function testCluster(engine: string, server: () => LocalServer, increments: numb
   it(`loses none of ${increments} counter increments under faults when they are protected by fence()`, () =>
     countUnderFaults(server(), increments))
 
-  it('loses counter increments under faults when they are not protected by fence()', () =>
-    countWithoutFence(server()))
+  slowIt('loses counter increments under faults when they are not protected by fence()', () =>
+    countWithoutFence(server()),
+  )
 }

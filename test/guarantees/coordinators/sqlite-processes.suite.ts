@@ -3,6 +3,7 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type Member, startMember, temporaryFolder } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 import { unique } from './support.ts'
 
 const LEASE_MS = 8_000
@@ -49,7 +50,7 @@ function hold(cluster) {
   })
 }
 
-describe.for(['default', 'named'])('with the %s file,', (kind) => {
+describe.for(variants('default', 'named'))('with the %s file,', (kind) => {
   it('claims stay taken when all processes are killed, and their lock passes on after its lease', async () => {
     const { start } = createApplication(kind)
     const old = await start(3)

@@ -11,10 +11,11 @@ import {
   startProgram,
   startServer,
 } from '../../support/index.ts'
+import { IS_ALL, slowIt } from '../../support/variants.ts'
 import { execute } from './execute.ts'
 import { type Act, generate, HEAP_MIB, HEAVY_ACTS, LIGHT_ACTS, PROCESSES } from './program.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? 6)
+const SEEDS = Number(process.env['SEEDS'] ?? (IS_ALL ? 6 : 3))
 const PROCESS = new URL('process.ts', import.meta.url)
 const node = [process.execPath, `--max-old-space-size=${HEAP_MIB}`]
 
@@ -31,7 +32,7 @@ async function expectRight(processes: readonly Program[], heavyActs: readonly Ac
   }
 }
 
-it('the generated pub/sub programs pass the checker on Redis', async () => {
+slowIt('the generated pub/sub programs pass the checker on Redis', async () => {
   const [server, folder] = [
     await installDebian('redis-server'),
     await installNpm('ioredis', 'ioredis@6.2.0'),

@@ -1,9 +1,10 @@
 // Real agents under random faults, in rounds. See test/guarantees/README.md.
 import { it } from 'vitest'
+import { IS_ALL } from '../../support/variants.ts'
 import { firstSeed, runRound } from './round.ts'
 import { drawShape } from './shape.ts'
 
-const { ROUNDS = 3 } = process.env
+const { ROUNDS = IS_ALL ? 3 : 1 } = process.env
 const seeds = Array.from({ length: Number(ROUNDS) }, (_, round) => firstSeed + round)
 if (!Number.isSafeInteger(seeds[0])) throw new Error('SEED and ROUNDS take whole numbers.')
 

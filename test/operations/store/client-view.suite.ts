@@ -6,6 +6,7 @@ import { Generator } from '../../../packages/virtual/src/generator.ts'
 import { build } from '../../compatibility/interop/support/go.ts'
 import { buildRelease } from '../../compatibility/upgrade/release.ts'
 import { hearsayOf, Process, startAgent, temporaryFolder, until } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 import { type Asked, Backend, expectAsAsked, roundRobin } from './clients.ts'
 
 const { COMMIT } = process.env
@@ -55,10 +56,7 @@ async function readAsInGo(backend: Backend, key: string) {
   return body === '' ? undefined : body
 }
 
-it.for([
-  [3, 'on disk', readKey],
-  [2, 'in memory', readAsInGo],
-])(
+it.for(variants([3, 'on disk', readKey], [2, 'in memory', readAsInGo]))(
   'a rolling restart loses no write while clients send requests to %i agents in turn (keys are stored %s)',
   async ([size, where, read]) => {
     const addresses = Array.from({ length: size }, (_, index) => `127.0.0.1:${7_950 + index}`)

@@ -20,7 +20,7 @@ const situations = [
 const faults = ['error', 'outage', 'full', 'kill']
 const all = situations.flatMap((situation) => faults.map((fault) => [situation, fault, 1]))
 const quick = [
-  ['a start after a power failure', 'error', 1],
+  ['a start after a power failure', 'error', 3],
   ['a failed sync', 'outage', 1],
   ['a flipped bit in the database', 'full', 5],
   ['a broken header of the log', 'kill', 11],

@@ -3,6 +3,7 @@ import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { installNpm, Process, run } from '../../support/index.ts'
+import { IS_ALL, variants } from '../../support/variants.ts'
 import { unpackInto } from '../toolchains/project.ts'
 
 const node = process.execPath
@@ -15,13 +16,13 @@ const tools = {
 const projects = { newest: '', older: '' }
 
 beforeAll(async () => {
-  for (const age of ['newest', 'older'] as const) {
+  for (const age of variants('newest', 'older')) {
     projects[age] = join(await installNpm(`runners-${age}`, ...tools[age]), 'shop')
     rmSync(projects[age], { recursive: true, force: true })
   }
   cpSync(join(import.meta.dirname, 'fixtures'), projects.newest, { recursive: true })
   await unpackInto(projects.newest, ['toolkit', 'memberlist', 'kv', 'serf', 'simulator', 'agent'])
-  cpSync(projects.newest, projects.older, { recursive: true })
+  if (IS_ALL) cpSync(projects.newest, projects.older, { recursive: true })
 })
 
 const jest = ['../node_modules/jest/bin/jest.js', '--testTimeout=60000']
@@ -32,22 +33,28 @@ vitest.push('--config=vitest.config.mjs')
 vitest.push('--fsModuleCachePath=.vitest-cache')
 const nodeTest = ['--test', '--test-reporter=tap']
 
-it.for([
+// Without `--all`, each runner and each DOM has one turn.
+const runs = [
+  ['Jest 30 with jsdom', 'newest', [...jest, '--env=jsdom']],
+  ['Vitest with happy-dom', 'newest', [...vitest, '--environment=happy-dom']],
+  ['node:test', 'newest', nodeTest],
   ['Jest 29', 'older', jest],
   ['Jest 29 with jsdom', 'older', [...jest, '--env=jsdom']],
   ['Jest 30', 'newest', jest],
-  ['Jest 30 with jsdom', 'newest', [...jest, '--env=jsdom']],
   ['Vitest', 'newest', vitest],
   ['Vitest with jsdom', 'newest', [...vitest, '--environment=jsdom']],
-  ['Vitest with happy-dom', 'newest', [...vitest, '--environment=happy-dom']],
-  ['node:test', 'newest', nodeTest],
   ['node:test with jsdom', 'newest', ['--import=global-jsdom/register', ...nodeTest]],
-] as const)('every package works under %s', async ([name, age, command]) => {
-  const env = { HAS_DOM: String(name.endsWith('dom')), NO_COLOR: '1' }
-  const tests = new Process([node, ...command, 'packages.test.js'], { cwd: projects[age], env })
-  expect(await tests.ended).toBe(0)
-  expect(tests.output).toMatch(/(?:Tests:? +|# pass )25\b/)
-})
+] as const
+
+it.for(runs.slice(0, IS_ALL ? undefined : 3))(
+  'every package works under %s',
+  async ([name, age, command]) => {
+    const env = { HAS_DOM: String(name.endsWith('dom')), NO_COLOR: '1' }
+    const tests = new Process([node, ...command, 'packages.test.js'], { cwd: projects[age], env })
+    expect(await tests.ended).toBe(0)
+    expect(tests.output).toMatch(/(?:Tests:? +|# pass )25\b/)
+  },
+)
 
 it('a member joins and closes if the mock timers of node:test were enabled before it loaded', async () => {
   expect(await run([node, 'mocked-first.js'], { cwd: projects.newest })).toBe('closed')

@@ -30,9 +30,8 @@ describe('every entry point works', () => {
   const works = `${entryPoints.length} entry points, heard hello, kept a key`
 
   it.for([
-    'esbuild esm',
     'esbuild esm production',
-    'esbuild cjs production minified',
+    ...variants('esbuild cjs production minified', 'esbuild esm'),
     ...variants('vite', 'vite minified', 'esbuild esm minified', 'webpack', 'webpack minified'),
   ])('bundled by %s', async (words) => {
     const bundler = words.split(' ')

@@ -1,6 +1,6 @@
 // Two agents with disks get twelve times their size limit in writes. What they use must level off,
-// and they must end with exactly the clients' keys. CI runs one shape of load, and `--all` all 36.
-// To see how a release fares, name its commit: COMMIT=f03e6323 npm run suite -- old-age.suite
+// and they must end with exactly the clients' keys. `--all` runs 36 shapes of load, and `npm run suite` one.
+// To see how a release fares, name its commit: COMMIT=f03e6323 npm run suite -- old-age.slow
 import { expect, it } from 'vitest'
 import { buildRelease } from '../../compatibility/upgrade/release.ts'
 import { type Agent, root, startAgent } from '../../support/index.ts'
