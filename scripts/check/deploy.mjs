@@ -8,14 +8,14 @@ import { hasGo } from './go.mjs'
 const scratch = join(root, '.cache/check/deploy')
 const has = (command, flag = '--version') => spawnSync(command, [flag]).status === 0
 
-/** The files of deploy/ and the Dockerfile, each read by what it is written for. */
+/** The files for Prometheus and systemd in deploy/, each read by what it is written for. */
 export async function deployment() {
   mkdirSync(scratch, { recursive: true })
-  return add(await manifests(), await alerts(), await serviceUnit())
+  return add(await alerts(), await serviceUnit())
 }
 
 /** Compose file, Kubernetes manifests and Dockerfile: a Go program with their own readers. */
-async function manifests() {
+export async function manifests() {
   if (!hasGo) return skip('compose.yaml, kubernetes/ and the Dockerfile are read by Go packages')
   const program = join(scratch, 'deploy-check')
   const build = await run('go', ['build', '-o', program, '.'], { cwd: join(root, 'deploy/check') })

@@ -17,6 +17,8 @@ export interface Plan {
 }
 
 const PROMPT = 0
+/** For the one queue that cannot be shared, and would otherwise end last. */
+const SERIAL = 2
 const PATIENT = 5
 /**
  * Such a check gets a ninth of a patient one's share. With less, Vitest might give up on a worker
@@ -42,13 +44,16 @@ export async function schedule(
   const untimed = [drain(plan.untimed, IDLE), siteBuild.then(() => drain(plan.untimed, IDLE))]
   // These tests have short time limits and keep both processors busy, so the suites wait for them.
   await onSources
-  await Promise.all([
-    drain(plan.onThisMachine, PATIENT),
-    drain(plan.patient, PATIENT),
-    drain(plan.patient, PATIENT),
-    drain(plan.prompt, PROMPT),
-  ])
+  // These leave most of the processors idle, so they run while there is untimed work to fill them.
   await drain(plan.alone, PROMPT)
+  const patient = (): Promise<void> => drain(plan.patient, PATIENT)
+  await Promise.all([
+    drain(plan.onThisMachine, SERIAL).then(patient),
+    drain(plan.prompt, PROMPT).then(patient),
+    patient(),
+    patient(),
+    patient(),
+  ])
   await siteBuild
   await drain(plan.onSite, PROMPT)
   await Promise.all(untimed)

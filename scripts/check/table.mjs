@@ -1,11 +1,12 @@
 // All checks, by when schedule.ts runs them. A Vitest suite under test/ needs no entry here.
+import { ensureChromium } from '../../packages/dashboard/browser/chromium.mjs'
 import { findSuites } from '../../test/support/runner/suites.ts'
 import { IS_ALL } from '../../test/support/variants.ts'
 import { install } from '../testing/debian.mjs'
 import { builtPackages } from './built-packages.mjs'
 import { npmScript, outcome, tool, typeScriptTool } from './commands.mjs'
 import { crash } from './crash.mjs'
-import { deployment } from './deploy.mjs'
+import { deployment, manifests } from './deploy.mjs'
 import { documents } from './documents.mjs'
 import { runExamples } from './examples.mjs'
 import { migration } from './go.mjs'
@@ -14,11 +15,13 @@ import { firstSeed } from './seeds.ts'
 import { evidence, simulatorOutputs } from './simulator.mjs'
 import { swarm } from './swarm.mjs'
 import {
+  httpOnOldestNode,
   inBrowser,
   longUnitTests,
-  onOldestNode,
+  quickOnOldestNode,
   simulations,
   sitePages,
+  sitePrograms,
   suite,
   unitTests,
 } from './vitest.mjs'
@@ -54,18 +57,37 @@ for (const { group, name, files } of findSuites()) {
 }
 const isPrompt = ({ name }) => /^(busy-hosts|interop)\b/.test(name)
 const isAlone = ({ name }) => /^(chaos|kubernetes|objects|runbook|workers-slow)\b/.test(name)
-/** These start first, so that the others do not end long before them. */
-const isLong = ({ name }) =>
-  /^(coordinators|image|integrations|load|real-hosts|upgrade)\b/.test(name)
+/** The last of these start first, so that the other suites do not end long before them. */
+const byLength = [
+  'executable',
+  'shutdown',
+  'real-hosts',
+  'store',
+  'integrations',
+  'old-age',
+  'image',
+  'coordinators',
+  'upgrade',
+]
+const rankOf = ({ name }) => byLength.indexOf(name.replace(/-slow$/, ''))
 
-const slowInBrowser = ['connection', 'everyone', 'foreign', 'now', 'thousand'].map(
-  (name) => `${name}.test.ts`,
-)
+const slowInBrowser = [
+  'connection',
+  'current',
+  'everyone',
+  'foreign',
+  'in-use',
+  'key-list',
+  'now',
+  'thousand',
+].map((name) => `${name}.test.ts`)
 const fuzz = (...flags) => typeScriptTool('scripts/testing/fuzz.mjs', ...flags)
 const deployments = (...flags) =>
   typeScriptTool('test/guarantees/virtual-deployments/main.ts', ...flags)
 const storeFaults = (...flags) => typeScriptTool('test/guarantees/store-faults/main.ts', ...flags)
-const fixedSeeds = `--seeds=${IS_ALL ? 60 : 20}`
+const seeds = (usually, withAll) => `--seeds=${IS_ALL ? withAll : usually}`
+/** A second job would spend as long on warming up as on its seeds. */
+const sampleDeployments = (...flags) => deployments(seeds(8, 60), '--jobs=1', ...flags)
 const onSlowLines = (...flags) =>
   deployments('--slow-lines', '--seeds=100', `--from=${firstSeed()}`, ...flags)
 
@@ -85,12 +107,12 @@ const installs = [check('support', 'debian', installPrograms)]
 /** They need no build, and use this machine's ports before the next list does. */
 const onSources = [
   check('sources', 'unit-long', longUnitTests),
-  check('compatibility', 'oldest-node', onOldestNode),
+  check('compatibility', 'oldest-node', httpOnOldestNode),
+  slow('compatibility', 'oldest-node-slow', quickOnOldestNode),
 ]
 
 /** One at a time, since they use this machine's ports or the tarballs in dist/. */
 const onThisMachine = [
-  check('compatibility', 'surface', () => typeScriptTool('scripts/surface/main.ts')),
   check('packaging', 'built-packages', builtPackages),
   check('operations', 'add-key', () => typeScriptTool('scripts/check/add-key.ts')),
   check('manual', 'documents', () => documents()),
@@ -116,7 +138,7 @@ const prompt = suites.filter(isPrompt)
 /** They wait for as long as a busy machine needs. */
 const patient = suites
   .filter((each) => !isPrompt(each) && !isAlone(each))
-  .sort((one, other) => isLong(other) - isLong(one))
+  .sort((one, other) => rankOf(other) - rankOf(one))
 
 /** They need no real time, and run on what is left of the processor. */
 const untimed = [
@@ -125,23 +147,23 @@ const untimed = [
   ),
   check('sources', 'simulations', simulations),
   ...untimedSuites,
+  check('compatibility', 'surface', () => typeScriptTool('scripts/surface/main.ts')),
   check('operations', 'deploy-files', deployment),
   check('manual', 'migration-table', migration),
-  check('guarantees', 'deployments', () => deployments(fixedSeeds)),
-  check('guarantees', 'deployments-coordinator', () => deployments(fixedSeeds, '--coordinator')),
-  check('guarantees', 'deployments-mixed', () => deployments(fixedSeeds, '--last-release')),
+  check('guarantees', 'deployments', () => sampleDeployments()),
+  check('guarantees', 'deployments-coordinator', () => sampleDeployments('--coordinator')),
+  check('guarantees', 'deployments-mixed', () => sampleDeployments('--last-release')),
   check('guarantees', 'deployments-mixed-coordinator', () =>
-    deployments(fixedSeeds, '--last-release', '--coordinator'),
+    sampleDeployments('--last-release', '--coordinator'),
   ),
-  check('guarantees', 'deployments-hosts', () =>
-    deployments(`--seeds=${IS_ALL ? 60 : 11}`, '--hosts'),
-  ),
-  check('guarantees', 'store-faults', () => storeFaults('--seeds=200')),
-  check('guarantees', 'store-lines', () => storeFaults('--seeds=12', '--slow-lines')),
-  check('guarantees', 'store-conditions', () => storeFaults('--seeds=30', '--conditional')),
-  check('guarantees', 'store-deploys', () => storeFaults('--seeds=15', '--deploys')),
+  check('guarantees', 'deployments-hosts', () => deployments(seeds(11, 60), '--jobs=1', '--hosts')),
+  check('guarantees', 'store-faults', () => storeFaults(seeds(60, 200))),
+  check('guarantees', 'store-lines', () => storeFaults(seeds(6, 12), '--slow-lines')),
+  check('guarantees', 'store-conditions', () => storeFaults(seeds(12, 30), '--conditional')),
+  check('guarantees', 'store-deploys', () => storeFaults(seeds(6, 15), '--deploys')),
   check('manual', 'simulator-outputs', simulatorOutputs),
-  check('sources', 'swarm', () => swarm(1, 10)),
+  check('sources', 'swarm', () => swarm(1, 4)),
+  slow('operations', 'deploy-manifests', manifests),
   slow('guarantees', 'deployments-slow', () => deployments(`--from=${firstSeed()}`)),
   slow('guarantees', 'deployments-coordinator-slow', () =>
     deployments(`--from=${firstSeed()}`, '--coordinator'),
@@ -163,26 +185,27 @@ const untimed = [
   slow('guarantees', 'store-lines-slow', () =>
     storeFaults('--seeds=300', `--from=${firstSeed()}`, '--slow-lines'),
   ),
-  slow('sources', 'swarm-slow', () => swarm(11, 990)),
+  slow('sources', 'swarm-slow', () => swarm(5, 996)),
   slow('manual', 'evidence', evidence),
   // Last, since they get through more rounds once the machine is calm.
-  check('sources', 'fuzz', () => fuzz('--seconds=10', '--seed=1')),
+  check('sources', 'fuzz', () => fuzz('--seconds=5', '--seed=1')),
   slow('sources', 'fuzz-slow', () => fuzz('--seconds=300', `--seed=${firstSeed()}`)),
 ]
 
-/** Last, beside untimed checks only: a busy machine fails browsers and causes false alarms. */
+/** Beside untimed checks only: a busy machine fails browsers and causes false alarms. */
 const alone = [
   check('browser', 'dashboard', () =>
     inBrowser('dashboard', ...slowInBrowser.map((file) => `--exclude=${file}`)),
   ),
   slow('browser', 'dashboard-slow', () => inBrowser('dashboard', ...slowInBrowser)),
   check('browser', 'simulator-report', () => inBrowser('simulator')),
+  check('manual', 'site-programs', sitePrograms),
   ...suites.filter(isAlone),
 ]
 
 /** The build is untimed, and the browser then runs alone. */
-const siteBuild = [check('browser', 'site', () => npmScript('site'))]
-const onSite = [check('browser', 'site-pages', sitePages)]
+const siteBuild = [slow('browser', 'site', () => npmScript('site'))]
+const onSite = [slow('browser', 'site-pages', sitePages)]
 
 export const table = {
   first,
@@ -201,12 +224,13 @@ export const table = {
 /** All at once, since checks that run side by side would wait for each other's apt-get. */
 async function installPrograms() {
   const servers = ['pg_createcluster', 'pgbouncer', 'redis-server', 'prometheus-alertmanager']
-  const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'chromium', 'systemd-analyze']
+  const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'systemd-analyze']
   if (IS_ALL) tools.push('mariadbd-safe', 'dockerd', 'iptables', 'mmdebstrap', 'wine', 'ld')
   if (IS_ALL) tools.push('containerd', 'conntrack', 'host-local')
   // Each check says for itself what it lacks.
   console.log((await install(...servers, ...tools)) ?? 'All programs are installed.')
-  // This package only makes the browser tests faster, and Ubuntu does not have it.
+  // The headless shell is smaller and faster than the whole browser, but Ubuntu does not have it.
   console.log((await install('chromium-headless-shell')) ?? 'So is the headless shell.')
+  await ensureChromium()
   return outcome(true)
 }

@@ -4,7 +4,7 @@ import { ensureChromium, howToGetChromium } from '../../packages/dashboard/brows
 import { installNpm } from '../../test/support/install.ts'
 import { obstacle } from '../../test/support/isolation.ts'
 import { tierOf } from '../../test/support/runner/tags.ts'
-import { add, root, run, skip } from './commands.mjs'
+import { root, run, skip } from './commands.mjs'
 import { printSlowest } from './quick.ts'
 import { shuffleFlags } from './seeds.ts'
 
@@ -27,8 +27,12 @@ function runTier(name, tier) {
   return vitest(name, [...runVitest, ...flags], { tier })
 }
 
-/** Runs the quick tests and the agent's slow HTTP tests on the oldest Node that `engines` admits. */
-export async function onOldestNode() {
+export const quickOnOldestNode = () => onOldestNode('oldest-node-slow', 'quick', '--mode=quick')
+export const httpOnOldestNode = () =>
+  onOldestNode('oldest-node', 'slow', '--project=long', 'packages/agent/test/http/')
+
+/** Runs unit tests on the oldest Node that `engines` admits. */
+async function onOldestNode(check, tier, ...flags) {
   if (process.platform !== 'linux') return skip('The oldest Node is installed only on Linux.')
   const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const name = `node-linux-${process.arch}`
@@ -36,11 +40,7 @@ export async function onOldestNode() {
   const bin = join(folder, 'node_modules', name, 'bin')
   const command = [join(bin, 'node'), ...runVitest.slice(1)]
   const env = { ...process.env, PATH: bin + delimiter + process.env.PATH }
-  const http = ['--project=long', 'packages/agent/test/http/']
-  return add(
-    await vitest('oldest-node', [...command, '--mode=quick'], { tier: 'quick', env }),
-    await vitest('oldest-node-http', [...command, ...http], { tier: 'slow', env }),
-  )
+  return vitest(check, [...command, ...flags], { tier, env })
 }
 
 /** Files of a suite on real processes. */
@@ -57,10 +57,15 @@ export async function inBrowser(name, ...options) {
   return vitest(name, [process.execPath, `packages/${name}/browser/run.mjs`, ...options])
 }
 
-/** Runs the programs on the built web site, and looks at it in a browser. */
+const ofSite = [...runVitest, '--config=site/test/vitest.config.ts']
+
+/** Runs the programs of the home page and the guides, each as two processes. */
+export const sitePrograms = () => vitest('site-programs', [...ofSite, 'programs.test.ts'])
+
+/** Looks at the built web site in a browser. */
 export async function sitePages() {
   if ((await ensureChromium()) === undefined) return skip(howToGetChromium)
-  return vitest('site-pages', [...runVitest, '--config=site/test/vitest.config.ts'])
+  return vitest('site-pages', [...ofSite, 'pages.test.ts'])
 }
 
 /** Runs a command that takes the options of Vitest, and counts its tests. */
