@@ -70,7 +70,7 @@ export const kvLimits = {
   pushBytes: 120 * KiB,
   /**
    * The maximum size of the writes in one reply to another member's request, unless a single write
-   * is larger. On a fast line to a distant member, replies grow to 16 times this size.
+   * is larger. On a fast line to a distant member, the replies in flight add up to 16 times this size.
    */
   messageBytes: 512 * KiB,
   /**

@@ -1,11 +1,12 @@
 import type { KvSettings } from '../settings.ts'
 import { type KvWarning, type RefusalReason, refusalReasons } from '../store.ts'
-import { encodeMessage, type KvMessage, type MessageOf } from '../wire/message.ts'
+import { encodeMessage, type KvMessage } from '../wire/message.ts'
+import type { TimedAnswer } from './answer-size.ts'
 import { Clock } from './clock.ts'
 import { CopyMachine } from './copy-machine.ts'
 import { CopySources } from './copy-sources.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, SendToken } from './effects.ts'
-import type { Peers } from './peers.ts'
+import type { Peers, ReplicaRequest } from './peers.ts'
 import type { ReplicaState } from './state.ts'
 import type { Touch } from './touch.ts'
 import type { Origin, Write } from './write.ts'
@@ -21,16 +22,13 @@ export const STALL_MS = 5_000
  */
 const LONGEST_EXCUSE_MS = 300_000
 
-export type ReplicaRequest = MessageOf<'compare'> | MessageOf<'lack'> | MessageOf<'fetch'>
-
 /** One of our answers that is in flight. */
-export interface PendingAnswer {
+export interface PendingAnswer extends TimedAnswer {
+  readonly member: string
   readonly request: ReplicaRequest
   readonly writes: readonly Write[]
   /** False while the answer waits for our own disk. */
   isSent: boolean
-  /** The member's requests to answer next. Only its latest request of each type is kept. */
-  waiting: readonly ReplicaRequest[]
 }
 
 /** The state and services that all parts of one replica share. */
@@ -50,8 +48,8 @@ export class ReplicaCore {
   at: Instant = { now: 0, wallMs: 0 }
   /** When we last took a new write from a peer that was ahead. */
   progressAt = Number.NEGATIVE_INFINITY
-  /** Our answers that are in flight, by member. */
-  readonly answering = new Map<string, PendingAnswer>()
+  /** Our answers that are in flight. */
+  readonly answering = new Map<SendToken, PendingAnswer>()
 
   constructor(
     settings: KvSettings,
@@ -85,10 +83,13 @@ export class ReplicaCore {
     return this.at.now - since < LONGEST_EXCUSE_MS && this.isMoving(member)
   }
 
-  /** The writes that one of our answers is carrying to the member, unless the link has stalled. */
-  writesUnderWay(member: string): readonly Write[] {
-    const answer = this.answering.get(member)
-    return answer?.isSent === true && this.isMoving(member) ? answer.writes : []
+  answersTo(member: string): PendingAnswer[] {
+    return [...this.answering.values()].filter((answer) => answer.member === member)
+  }
+
+  /** Our answers that are crossing the link to the member, unless that link has stalled. */
+  answersUnderWay(member: string): PendingAnswer[] {
+    return this.answersTo(member).filter(({ isSent }) => isSent && this.isMoving(member))
   }
 
   newOrigin(): Origin {
@@ -122,18 +123,17 @@ export class ReplicaCore {
   sendEncoded(member: string, bytes: Uint8Array, token: SendToken | undefined): void {
     this.counters.messagesSent++
     this.counters.bytesSent += bytes.length
-    const answer = token?.kind === 'answer' ? this.answering.get(member) : undefined
+    const answer = token?.kind === 'answer' ? this.answering.get(token) : undefined
     if (answer !== undefined) answer.isSent = true
     this.effects.send(member, bytes, token)
   }
 
   /**
-   * Call this when a message is discarded instead of sent. Only one answer to a peer's requests may
-   * be in flight at a time. So a discarded answer must stop counting as in flight, or it would
-   * block the next one.
+   * Call this when a message is discarded instead of sent. A discarded answer must stop counting as
+   * in flight, or it would block the next ones.
    */
   dropMessage(token: SendToken | undefined): void {
-    if (token !== undefined) this.answering.delete(token.member)
+    if (token !== undefined) this.answering.delete(token)
   }
 
   refuse(reason: RefusalReason, member: string): void {

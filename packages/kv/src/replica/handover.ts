@@ -69,7 +69,7 @@ export class ReplicaHandover {
 
   round(): void {
     const { at, settings, state } = this.core
-    const underWay = this.core.writesUnderWay(this.peer.name)
+    const underWay = this.core.answersUnderWay(this.peer.name).flatMap(({ writes }) => writes)
     if (underWay.some(({ ms }) => ms <= this.latestStampMs)) this.progressed()
     const idleMs = at.now - this.progressAt
     if (idleMs > SILENCE_MS && this.peer.sum === state.entries.total) this.end(true)

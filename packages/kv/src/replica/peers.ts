@@ -1,9 +1,12 @@
 import { kvLimits } from '../limits.ts'
+import type { MessageOf } from '../wire/message.ts'
 import { AnswerSize } from './answer-size.ts'
 import type { Write } from './write.ts'
 
 /** A new peer that has sent nothing for this long probably has no link to us. */
 const UNLINKED_MS = 1_000
+
+export type ReplicaRequest = MessageOf<'compare'> | MessageOf<'lack'> | MessageOf<'fetch'>
 
 /** What a member says about its replica by gossip, which also works without a link. */
 export interface PeerClaims {
@@ -79,6 +82,8 @@ export class ReplicaPeer {
    */
   nextStatusAt = Number.NEGATIVE_INFINITY
   readonly answerSize = new AnswerSize()
+  /** The peer's requests that wait for our earlier answers. Only its latest of each type is kept. */
+  requests: readonly ReplicaRequest[] = []
   isPushing = false
   lastPushAt = Number.NEGATIVE_INFINITY
   /**

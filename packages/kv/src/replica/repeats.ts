@@ -5,13 +5,16 @@
 // - While the answer is on its way, only the responder can: `unanswered` and `worthAnnouncing`.
 
 import { Buffer } from 'node:buffer'
-import type { PendingAnswer, ReplicaCore, ReplicaRequest } from './core.ts'
+import type { PendingAnswer, ReplicaCore } from './core.ts'
+import type { ReplicaRequest } from './peers.ts'
 import type { Write } from './write.ts'
 
 /** A smaller message fits into one packet, so repeating it costs little. */
 const MIN_TRACKED_BYTES = 1_024
 /** Repeating a message also costs little beside data of this many times its size. */
 const DATA_FACTOR = 8
+/** A fast line delivers an answer within this time. */
+const SLOW_ANSWER_MS = 2_500
 
 /** Remembers the long messages that are still on their way. */
 export class Undelivered {
@@ -48,8 +51,8 @@ export class Undelivered {
 /** Returns the member's waiting requests, without what our finished answer has covered. */
 export function unanswered(
   core: ReplicaCore,
-  member: string,
-  { request, writes, waiting }: PendingAnswer,
+  waiting: readonly ReplicaRequest[],
+  { member, request, writes }: PendingAnswer,
 ): readonly ReplicaRequest[] {
   // If the link has stalled, the answer was probably lost, and a repetition needs a new one.
   if (!core.isMoving(member)) return waiting
@@ -69,7 +72,9 @@ export function worthAnnouncing(
   member: string,
   writes: readonly Write[],
 ): readonly Write[] {
-  if (core.peers.get(member)?.answerSize.isSlow(core.at.now) !== true) return writes
-  const underWay = new Set(core.writesUnderWay(member))
+  const slow = core
+    .answersUnderWay(member)
+    .filter(({ startedAt }) => core.at.now - startedAt > SLOW_ANSWER_MS)
+  const underWay = new Set(slow.flatMap((answer) => answer.writes))
   return writes.filter((write) => !underWay.has(write))
 }

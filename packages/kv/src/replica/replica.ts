@@ -374,7 +374,7 @@ export class Replica {
   sendFinished(at: Instant, token: SendToken, isDelivered = true): void {
     this.enter(at)
     const peer = this.peers.get(token.member)
-    if (token.kind === 'answer') this.responder.finished(token.member, isDelivered)
+    if (token.kind === 'answer') this.responder.finished(token, isDelivered)
     else if (peer !== undefined) this.pushes.finished(peer)
   }
 

@@ -1,21 +1,24 @@
 import { kvLimits } from '../limits.ts'
 import { type KvMessage, type MessageOf, type Responder, WANTS_COPIES } from '../wire/message.ts'
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
-import type { AnswerSize } from './answer-size.ts'
 import type { Batches } from './batches.ts'
 import type { WriteConfirmations } from './confirmations.ts'
-import type { ReplicaCore, ReplicaRequest } from './core.ts'
+import type { PendingAnswer, ReplicaCore } from './core.ts'
+import type { SendToken } from './effects.ts'
 import { LEAVES_OF_GROUP } from './hash-tree.ts'
-import type { ReplicaPeer } from './peers.ts'
+import type { ReplicaPeer, ReplicaRequest } from './peers.ts'
 import { unanswered } from './repeats.ts'
 import type { Write } from './write.ts'
+
+/** The peer applies an answer in one turn of its event loop, so the number of writes is limited. */
+const MAX_WRITES = 2_000
 
 /**
  * Answers the requests of other replicas. It keeps no state between two requests: the requester
  * remembers its own progress.
  *
- * At most one answer to each peer, and `kvLimits.answers` in total, are in flight. If a peer sends
- * more requests meanwhile, only its last request of each type is answered.
+ * Answers are in flight to at most `kvLimits.answers` peers, and `AnswerSize` limits those to each
+ * peer. If a peer sends more requests meanwhile, only its last request of each type is answered.
  */
 export class ReplicaResponder {
   private readonly core: ReplicaCore
@@ -28,48 +31,81 @@ export class ReplicaResponder {
     this.confirmations = confirmations
   }
 
-  answer(peer: ReplicaPeer, message: ReplicaRequest): void {
-    const { answering } = this.core
-    const pending = answering.get(peer.name)
-    if (pending !== undefined) {
-      pending.waiting = [...pending.waiting.filter(({ type }) => type !== message.type), message]
-      return
-    }
-    if (answering.size >= kvLimits.answers) {
+  answer(peer: ReplicaPeer, request: ReplicaRequest): void {
+    const members = new Set(this.core.answering.values().map(({ member }) => member))
+    if (members.add(peer.name).size > kvLimits.answers) {
       this.core.refuse('overload', peer.name)
       return
     }
-    peer.answerSize.started(this.core.at.now)
-    const answer = this.answerTo(message, peer.answerSize)
-    const writes = 'writes' in answer ? answer.writes : []
-    answering.set(peer.name, { request: message, writes, isSent: false, waiting: [] })
-    const token = { kind: 'answer' as const, member: peer.name }
-    this.batches.send(peer.name, answer, token)
+    const earlier = peer.requests.filter(({ type }) => type !== request.type)
+    peer.requests = [...earlier, request].filter((each) => !this.tryToAnswer(peer, each))
   }
 
   /**
    * Called when an answer was delivered or lost. Answers the requests that the peer has sent in the
    * meantime.
    */
-  finished(member: string, isDelivered: boolean): void {
-    const { answering, peers } = this.core
-    const pending = answering.get(member)
-    const peer = peers.get(member)
-    answering.delete(member)
-    if (peer === undefined || pending === undefined) return
-    peer.answerSize.finished(this.core.at.now, isDelivered)
-    for (const next of unanswered(this.core, member, pending)) this.answer(peer, next)
+  finished(token: SendToken, isDelivered: boolean): void {
+    const { answering, at, peers } = this.core
+    const answer = answering.get(token)
+    const peer = peers.get(token.member)
+    answering.delete(token)
+    if (peer === undefined || answer === undefined) return
+    peer.answerSize.finished(at.now, answer, isDelivered)
+    const waiting = unanswered(this.core, peer.requests, answer)
+    peer.requests = waiting.filter((each) => !this.tryToAnswer(peer, each))
   }
 
-  private answerTo(message: ReplicaRequest, limit: AnswerSize): KvMessage {
-    switch (message.type) {
-      case 'compare':
-        return this.differences(message)
-      case 'lack':
-        return this.missing(message, limit)
-      case 'fetch':
-        return this.confirmations.pushOf(this.fetched(message.keys, limit))
+  /** Returns false if the request has to wait for an answer that is in flight. */
+  private tryToAnswer(peer: ReplicaPeer, request: ReplicaRequest): boolean {
+    const inFlight = this.core.answersTo(peer.name)
+    const freeBytes = peer.answerSize.bytes - totalBytes(inFlight)
+    if (inFlight.length > 0 && freeBytes <= kvLimits.messageBytes) return false
+    if (request.type === 'fetch') return this.tryToSendValues(peer, request, inFlight)
+    if (inFlight.some((answer) => answer.request.type === request.type)) return false
+    const answer =
+      request.type === 'compare' ? this.differences(request) : this.missing(request, freeBytes)
+    this.send(peer, request, answer)
+    return true
+  }
+
+  /**
+   * Sends as many messages of values as fit. The peer asks for the rest after each message, while
+   * the later messages keep the line busy.
+   */
+  private tryToSendValues(
+    peer: ReplicaPeer,
+    request: MessageOf<'fetch'>,
+    inFlight: readonly PendingAnswer[],
+  ): boolean {
+    const { answerSize } = peer
+    const before = totalBytes(inFlight)
+    let bytes = before
+    for (const writes of inMessages(this.fetched(request.keys, inFlight), answerSize.shareBytes)) {
+      if (bytes > 0 && bytes + bytesOf(writes) > answerSize.bytes) break
+      bytes += bytesOf(writes)
+      this.send(peer, request, this.confirmations.pushOf(writes))
     }
+    return bytes > before || inFlight.length === 0
+  }
+
+  private send(
+    { name, answerSize }: ReplicaPeer,
+    request: ReplicaRequest,
+    answer: KvMessage,
+  ): void {
+    const writes = 'writes' in answer ? answer.writes : []
+    const token = { kind: 'answer' as const, member: name }
+    this.core.answering.set(token, {
+      member: name,
+      request,
+      writes,
+      isSent: false,
+      bytes: bytesOf(writes),
+      startedAt: this.core.at.now,
+      finishedBefore: answerSize.finishedBytes,
+    })
+    this.batches.send(name, answer, token)
   }
 
   private differences({ request, sums, wantsHistory }: MessageOf<'compare'>): KvMessage {
@@ -117,7 +153,7 @@ export class ReplicaResponder {
 
   private missing(
     { request, room, leaves }: MessageOf<'lack'>,
-    limit: AnswerSize,
+    maxBytes: number,
   ): MessageOf<'missing'> {
     const { entries } = this.core.state
     const writes: Write[] = []
@@ -142,7 +178,8 @@ export class ReplicaResponder {
           continue
         }
         const size = bytesWithoutLargeValue(write)
-        if (!limit.admits(writes.length, bytes + size)) return answer(doneLeaves)
+        const isFull = bytes + size > maxBytes || writes.length >= MAX_WRITES
+        if (isFull && writes.length > 0) return answer(doneLeaves)
         bytes += size
         if (unmatched.size === 0) roomLeft -= valueBytes
         writes.push(withoutLargeValue(write))
@@ -152,18 +189,44 @@ export class ReplicaResponder {
     return answer(leaves.length)
   }
 
-  private fetched(keys: readonly string[], limit: AnswerSize): Write[] {
-    const writes: Write[] = []
-    let bytes = 0
+  /** The writes of these keys that are not in flight yet. */
+  private *fetched(keys: readonly string[], inFlight: readonly PendingAnswer[]): Generator<Write> {
+    const sent = new Set(inFlight.flatMap(({ writes }) => writes))
+    let bytes = totalBytes(inFlight)
     for (const key of keys) {
       const write = this.core.state.entries.get(key)
-      if (write === undefined) continue
-      bytes += WRITE_HEADER_BYTES + key.length + write.valueBytes
+      if (write === undefined || sent.has(write)) continue
+      bytes += bytesOf([write])
       // Pushes usually carry the small values too, so a longer answer would send more of them twice.
-      if (bytes > kvLimits.messageBytes && withoutLargeValue(write) === write) break
-      if (!limit.admits(writes.length, bytes)) break
-      writes.push(write)
+      if (bytes > kvLimits.messageBytes && withoutLargeValue(write) === write) return
+      yield write
     }
-    return writes
   }
+}
+
+/** Splits writes into messages of at most `maxBytes`, unless a single write is larger. */
+function* inMessages(writes: Iterable<Write>, maxBytes: number): Generator<Write[]> {
+  let message: Write[] = []
+  let bytes = 0
+  for (const write of writes) {
+    if (bytes > 0 && bytes + bytesOf([write]) > maxBytes) {
+      yield message
+      message = []
+      bytes = 0
+    }
+    message.push(write)
+    bytes += bytesOf([write])
+  }
+  if (bytes > 0) yield message
+}
+
+function bytesOf(writes: readonly Write[]): number {
+  return writes.reduce(
+    (sum, write) => sum + WRITE_HEADER_BYTES + write.keyBytes + write.valueBytes,
+    0,
+  )
+}
+
+function totalBytes(answers: readonly PendingAnswer[]): number {
+  return answers.reduce((sum, { bytes }) => sum + bytes, 0)
 }

@@ -62,8 +62,8 @@ it.each([
 it.each([
   ['nearby', 1, 0.5],
   ['distant', 150, 8],
-  ['slow', 1_300, 0.5],
-])('answers to a %s peer, which take %i ms, grow to %d MiB', (_kind, delayMs, mebibytes) => {
+  ['slow', 2_100, 0.5],
+])('answers to a %s peer, which take %i ms, add up to %d MiB', (_kind, delayMs, mebibytes) => {
   const world = new World(1, defaultKvSettings)
   const [source, away] = world.cluster(2, () => false)
   away.crash()
@@ -71,9 +71,19 @@ it.each([
   world.run(2_000)
   world.network.delayMs = () => delayMs
   const carry = world.carry.bind(world)
+  const sendFinished = source.sendFinished.bind(source)
+  const inFlight = new Map()
   let largest = 0
+  source.sendFinished = (token) => {
+    inFlight.delete(token)
+    sendFinished(token)
+  }
   world.carry = (from, to, bytes, token) => {
-    largest = Math.max(largest, bytes.length)
+    if (from === source && token !== undefined) inFlight.set(token, bytes.length)
+    largest = Math.max(
+      largest,
+      inFlight.values().reduce((sum, each) => sum + each, 0),
+    )
     carry(from, to, bytes, token)
   }
   away.restart()
