@@ -33,10 +33,27 @@ export interface ConnectorOptions {
   readonly limits: LinkLimits
 }
 
+/** The dials that the connector requests from the driver of the links, and the events that it reports. */
+export interface ConnectorEffects {
+  /** Connects to the peer. The driver then calls `Connector.dialled` or `Connector.dialFailed`. */
+  dial(attempt: DialAttempt): void
+  /**
+   * Reports, once, that the number of open links has exceeded `limits.links`. Each further link
+   * closes the least recently used one.
+   */
+  crowded(): void
+  /** Reports, once per series of stalls, that links to the peer keep stalling although new ones open. */
+  stalling(peer: string): void
+  /** Reports a peer that we refuse because its release is too old. */
+  outdated(peer: string): void
+  /**
+   * Reports that a process which announced its exit has ended: its kernel closed the connection.
+   */
+  exited?(peer: string, instanceId: string): void
+}
+
 /** The callbacks through which the connector calls `Links`, which owns it. */
 export interface ConnectorHooks {
-  /** Opens a connection to a peer. Report the result with `dialled` or `dialFailed`. */
-  dial(attempt: DialAttempt): void
   /**
    * Whether we need a link to this peer, to send it something or to resume receiving its messages.
    */
@@ -45,22 +62,8 @@ export interface ConnectorHooks {
   wakeAfter(now: number, delayMs: number): void
   opened(now: number, link: Link): void
   closed(now: number, link: Link): void
-  /** Reports that an exiting peer has closed the connection that `awaitExit` kept open. */
-  exited(peer: Peer, instanceId: string): void
   /** Reports a peer that has no link, and that gossip does not list as a current member. */
   lost(now: number, peer: Peer): void
-  /**
-   * Reports, once, that the number of open links has exceeded `limits.links`. Each further link
-   * closes the least recently used one.
-   */
-  crowded(): void
-  /**
-   * Reports that links to this peer keep stalling although new ones open. Called once per series of
-   * stalls.
-   */
-  stalling(peer: Peer): void
-  /** Reports a peer whose version of the link protocol is too old. */
-  outdated(peer: Peer): void
 }
 
 /**
@@ -101,6 +104,7 @@ export class Connector {
   private resumes = 0
   private isCrowded = false
   private readonly options: ConnectorOptions
+  private readonly effects: ConnectorEffects
   private readonly hooks: ConnectorHooks
   /**
    * The incoming connections that have not finished the link's handshake. Their number has no
@@ -112,8 +116,9 @@ export class Connector {
   /** The peers that we are dialling, at most `limits.attempts`. */
   private readonly attempts = new Set<Peer>()
 
-  constructor(options: ConnectorOptions, hooks: ConnectorHooks) {
+  constructor(options: ConnectorOptions, effects: ConnectorEffects, hooks: ConnectorHooks) {
     this.options = options
+    this.effects = effects
     this.hooks = hooks
   }
 
@@ -149,7 +154,7 @@ export class Connector {
     peer.attempt = { peer, since: now, awakeSince: now, blocks: 0, connection: undefined }
     this.attempts.add(peer)
     this.hooks.wakeAfter(now, this.options.limits.greetingMs)
-    this.hooks.dial(peer.attempt)
+    this.effects.dial(peer.attempt)
   }
 
   /**
@@ -218,7 +223,8 @@ export class Connector {
   closed(now: number, connection: Connection): void {
     this.greeting.delete(connection)
     const { peer } = connection
-    if (this.exiting.delete(connection) && peer) this.hooks.exited(peer, connection.instanceId)
+    if (this.exiting.delete(connection) && peer)
+      this.effects.exited?.(peer.name, connection.instanceId)
     if (peer?.attempt?.connection === connection) this.retryLater(now, peer)
     if (peer?.link?.connection !== connection) return
     peer.hasHungUp = true
@@ -342,7 +348,7 @@ export class Connector {
   /** Returns whether the peer's process can have a link with us, and reports it if not. */
   private checkVersion(peer: Peer, { version }: FrameOf<'hello' | 'welcome'>): boolean {
     if (version >= VERSION) return true
-    if (!peer.isReported) this.hooks.outdated(peer)
+    if (!peer.isReported) this.effects.outdated(peer.name)
     peer.isReported = true
     return false
   }
@@ -408,14 +414,14 @@ export class Connector {
   private countStall(now: number, peer: Peer): void {
     const { count, at } = peer.stalls
     peer.stalls = { count: now - at < STALLS.apartMs ? count + 1 : 1, at: now }
-    if (peer.stalls.count === STALLS.count) this.hooks.stalling(peer)
+    if (peer.stalls.count === STALLS.count) this.effects.stalling(peer.name)
   }
 
   /** Closes the least recently used link if there are too many. */
   private makeRoom(now: number, newest: Link): void {
     const links = [...this.peers.values()].flatMap(({ link }) => link ?? [])
     if (links.length <= this.options.limits.links) return
-    if (!this.isCrowded) this.hooks.crowded()
+    if (!this.isCrowded) this.effects.crowded()
     this.isCrowded = true
     const others = links.filter((link) => link !== newest)
     const idlest = others.reduce((one, other) => (other.lastUsedAt < one.lastUsedAt ? other : one))

@@ -1,9 +1,9 @@
 import { Alarm } from './alarm.ts'
 import { fitToBudgets, type LinkBudgets, noBudgets } from './budget.ts'
-import { Connector, type ConnectorOptions } from './connector.ts'
+import { Connector, type ConnectorEffects, type ConnectorOptions } from './connector.ts'
 import { decodeFrame, type Frame, type FrameOf } from './frame.ts'
 import { type LinkLimits, linkLimits } from './limits.ts'
-import type { Connection, DialAttempt, Link, LinkState, Peer } from './link.ts'
+import type { Connection, Link, LinkState, Peer } from './link.ts'
 import { LinkLiveness } from './liveness.ts'
 import { Reassembly } from './reassembly.ts'
 import { LinkRequests, type RequestEffects } from './requests/requests.ts'
@@ -13,39 +13,22 @@ import type { Publication } from './topics/topic.ts'
 import { LinkTopics } from './topics/topics.ts'
 
 /** The I/O that the links request from their driver, and the events that they report. */
-export interface LinkEffects extends SubscriberEffects, RequestEffects {
-  /** Connects to the peer. The driver then calls `Connector.dialled` or `Connector.dialFailed`. */
-  dial(attempt: DialAttempt): void
+export interface LinkEffects extends ConnectorEffects, SubscriberEffects, RequestEffects {
   /**
    * Reports that a live peer has been unreachable for 8 s. The wait is 15 s if the peer seems to
    * have crashed (see `Peer.hasHungUp`). Called once per outage.
    */
   unreachable(peer: string): void
   /**
-   * Reports, once, that the number of open links has exceeded `limits.links`. Each further link
-   * closes the least recently used one.
-   */
-  crowded(): void
-  /** Reports that links to the peer keep stalling, although new ones open. */
-  stalling(peer: string): void
-  /** Reports a peer that we refuse because its release is too old. */
-  outdated(peer: string): void
-  /**
    * Whether unused links may become idle, and so do without frequent probes. Return false while
-   * anything relies on timely gaps, or on knowing at all times which peers can be reached.
+   * anything relies on timely gaps, or on knowing at all times which peers can be reached. Default: false.
    */
   mayIdle?(): boolean
   /** Reports, once, that the line to the peer is slower than `limits.minKbitPerSecond`. */
   slow?(peer: string, kbitPerSecond: number): void
   /** Reports that a peer's process has announced on its link that it is leaving the cluster. */
   bye?(peer: string, instanceId: string, isExiting: boolean): void
-  /**
-   * Reports that a process which announced its exit has ended: its kernel closed the connection.
-   */
-  exited?(peer: string, instanceId: string): void
-  /**
-   * Reports that the link to a peer has closed. A replacement link may open immediately afterwards.
-   */
+  /** Reports that a link has closed. A new link may follow. The callback must not call back. */
   unlinked?(peer: string): void
   /** Requests a call of `tick` after this delay, which replaces any earlier request. */
   wakeAfter(delayMs: number): void
@@ -99,31 +82,23 @@ export class Links {
     const { limits = linkLimits, budgets = noBudgets } = options
     this.limits = fitToBudgets(limits, budgets)
     this.reassembly = new Reassembly(this.limits)
-    this.connector = new Connector(
-      { ...options, limits: this.limits },
-      {
-        dial: (attempt) => effects.dial(attempt),
-        wakeAfter: (now, delayMs) => this.alarm.watchAfter(now, delayMs),
-        isNeeded: (peer) =>
-          this.topics.publisher.hasPublished ||
-          peer.publisher !== undefined ||
-          this.requests.needsLink(peer),
-        opened: (now, link) => this.opened(now, link),
-        closed: (now, link) => {
-          this.topics.closed(now, link)
-          this.requests.closed(link)
-          if (this.connector.isLeaving) this.requests.lost(link.peer)
-          this.reassembly.closed(now, link)
-          this.speedTests.closed(link)
-          effects.unlinked?.(link.peer.name)
-        },
-        exited: ({ name }, instanceId) => effects.exited?.(name, instanceId),
-        lost: (now, peer) => this.lost(now, peer),
-        crowded: () => effects.crowded(),
-        stalling: ({ name }) => effects.stalling(name),
-        outdated: ({ name }) => effects.outdated(name),
+    this.connector = new Connector({ ...options, limits: this.limits }, effects, {
+      wakeAfter: (now, delayMs) => this.alarm.watchAfter(now, delayMs),
+      isNeeded: (peer) =>
+        this.topics.publisher.hasPublished ||
+        peer.publisher !== undefined ||
+        this.requests.needsLink(peer),
+      opened: (now, link) => this.opened(now, link),
+      closed: (now, link) => {
+        this.topics.closed(now, link)
+        this.requests.closed(link)
+        if (this.connector.isLeaving) this.requests.lost(link.peer)
+        this.reassembly.closed(now, link)
+        this.speedTests.closed(link)
+        effects.unlinked?.(link.peer.name)
       },
-    )
+      lost: (now, peer) => this.lost(now, peer),
+    })
     this.topics = new LinkTopics(this.connector, this.alarm, this.limits, budgets, effects)
     this.requests = new LinkRequests(this.connector, this.alarm, this.limits, effects)
     this.liveness = new LinkLiveness(this.connector.peers, this.limits, (name) =>

@@ -5,15 +5,13 @@ import type { LinkBudgets } from '../budget.ts'
 import type { OutgoingContent } from '../content.ts'
 import { linkLimits } from '../limits.ts'
 import type { Connection, DialAttempt, LinkState } from '../link.ts'
-import { Links } from '../links.ts'
-import type { ResponderEffects } from '../requests/responder.ts'
+import { type LinkEffects, Links } from '../links.ts'
 import type {
   IncomingRequest,
   OutgoingRequest,
   OutgoingResponse,
   Priority,
 } from '../requests/types.ts'
-import type { SubscriberEffects } from '../topics/subscriber.ts'
 import type { Publication } from '../topics/topic.ts'
 import type { LinkEnvironment, LinkPipe, LinkSockets } from './environment.ts'
 import { commonHandshake, type Handshakes, OWN_HANDSHAKES } from './handshakes.ts'
@@ -25,7 +23,11 @@ import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
  * The options of a `LinkNode`. The callbacks `deliver` and `requested` receive views of the
  * socket's buffer, and must copy any bytes that they keep.
  */
-export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
+export interface LinkNodeOptions
+  extends Pick<
+    LinkEffects,
+    'deliver' | 'gap' | 'requested' | 'bye' | 'exited' | 'unlinked' | 'mayIdle'
+  > {
   /** The member's name in the cluster. */
   readonly name: string
   /**
@@ -46,19 +48,6 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   readonly ports: readonly number[]
   /** The memory budgets that the links count against. Default: none. */
   readonly budgets?: LinkBudgets
-  /** Reports that a peer's process has announced on its link that it is leaving the cluster. */
-  bye?(peer: string, instanceId: string, isExiting: boolean): void
-  /**
-   * Reports that a process which announced its exit has ended: its kernel closed the connection.
-   */
-  exited?(peer: string, instanceId: string): void
-  /**
-   * Reports that a link has closed. A new link may follow. The callback must not call methods of
-   * the `LinkNode`.
-   */
-  unlinked?(peer: string): void
-  /** Whether unused links may do without frequent probes at the moment. Default: false. */
-  mayIdle?(): boolean
   /** Reports a problem and what to do about it, with the address if it concerns a single member. */
   warn(code: LinkWarning, text: string, host?: string, port?: number): void
 }
