@@ -48,14 +48,12 @@ export class Undelivered {
   }
 }
 
-/** Returns the member's waiting requests, without what our finished answer has covered. */
+/** Returns the member's waiting requests, without what our delivered answer has covered. */
 export function unanswered(
   core: ReplicaCore,
   waiting: readonly ReplicaRequest[],
-  { member, request, writes }: PendingAnswer,
+  { request, writes }: PendingAnswer,
 ): readonly ReplicaRequest[] {
-  // If the link has stalled, the answer was probably lost, and a repetition needs a new one.
-  if (!core.isMoving(member)) return waiting
   return waiting.flatMap((next): ReplicaRequest[] => {
     if (next.type !== 'fetch') {
       return request.type === next.type && request.request === next.request ? [] : [next]

@@ -52,7 +52,7 @@ export class ReplicaResponder {
     answering.delete(token)
     if (peer === undefined || answer === undefined) return
     peer.answerSize.finished(at.now, answer, isDelivered)
-    const waiting = unanswered(this.core, peer.requests, answer)
+    const waiting = isDelivered ? unanswered(this.core, peer.requests, answer) : peer.requests
     peer.requests = waiting.filter((each) => !this.tryToAnswer(peer, each))
   }
 

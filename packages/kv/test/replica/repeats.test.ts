@@ -26,15 +26,17 @@ describe.each([
   ['values', fetchOf('key 0'), fetchOf('key 1')],
 ])('A request for %s that arrives while an answer is on its way', (_, first, other) => {
   it.each([
-    ['gets no answer if it is a repetition', first, 0, 0],
-    ['is answered if it is new', other, 0, 1],
-    ['is answered again if the link has stalled', first, 10_000, 1],
-  ])('%s', async (_name, second, stalledMs, answers) => {
+    ['gets no answer if it is a repetition', first, 0, true, 0],
+    ['gets no answer if the first was delivered after a stall', first, 10_000, true, 0],
+    ['is answered if it is new', other, 0, true, 1],
+    ['is answered again if the link has stalled and lost the answer', first, 10_000, false, 1],
+    ['is answered again if a moving link has lost the answer', first, 0, false, 1],
+  ])('%s', async (_name, second, stalledMs, isDelivered, answers) => {
     const { finish, hear, link } = await sender(2)
     link.stalledMs = () => stalledMs
     hear(first)
     hear(second)
-    expect(await finish()).toHaveLength(answers)
+    expect(await finish(isDelivered)).toHaveLength(answers)
   })
 })
 

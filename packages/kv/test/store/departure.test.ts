@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
 import { openGoExampleStore, openNativeStore } from '../../src/index.ts'
 import { copyOf, handOverKeys } from '../../src/internal.ts'
+import { kvLimits } from '../../src/limits.ts'
 import { MemoryStorage } from '../storage/memory-storage.ts'
 
 const members = new Map()
@@ -22,12 +23,22 @@ afterEach(async () => {
   await cluster[Symbol.asyncDispose]()
 })
 
-/** Links on which each message takes 100 ms, so that a burst is still on its way at the end. */
+/**
+ * Links on which each message takes 100 ms, so that a burst is still on its way at the end. The large
+ * messages to a member share one line, and small ones pass them.
+ */
 function linksOf(name, answers) {
+  const freeAt = new Map()
+  function crossingMs(to, { length }) {
+    if (length <= kvLimits.pushBytes) return length / bytesPerMs
+    const now = performance.now()
+    freeAt.set(to, Math.max(now, freeAt.get(to) ?? now) + length / bytesPerMs)
+    return freeAt.get(to) - now
+  }
   return {
     answer: (question, answer) => answers.set(question, answer),
     ask: async (to, question, content) => {
-      await new Promise((resolve) => setTimeout(resolve, 100 + content.data.length / bytesPerMs))
+      await new Promise((resolve) => setTimeout(resolve, 100 + crossingMs(to, content.data)))
       return cut.has(to) ? undefined : members.get(to)?.answers.get(question)?.(content, name)
     },
   }
