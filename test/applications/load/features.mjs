@@ -9,6 +9,7 @@
 //   isOrdered its uses are served in order, so a hot name delays a quiet one
 //   isUnpooled each use is a statement of its own, so a database's connections would limit the rate
 //   sizes     what users can make large: each gives the options of one use
+//   timerMs   if its uses end although callbacks hang: how long a timer of a use may run
 //   capacity  for the overload, where 10 ms of `work` do not set it
 //   refusals  the codes with which the manual lets it refuse
 //   keeps     for what lasts until its time is over: how a flood is kept, and then cleared
@@ -127,6 +128,7 @@ export const features = {
     // A process decides 256 at a time, so the round trip sets the capacity.
     capacity: { latencyMs: 150, perSecond: 500, workMs: 0 },
     sizes: { name: longName },
+    timerMs: 5_000,
     refusals: ['false'],
     excused: { burst: NO_CALLBACK, throwing: NO_CALLBACK, hanging: NO_CALLBACK },
   },

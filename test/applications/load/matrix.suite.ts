@@ -47,15 +47,16 @@ it('the load tests cover every entry point of the package', () => {
   expect(uncovered(entries, imported)).toEqual([])
 })
 
-/** Every third cell has each stress and each feature several times. `--all` runs all cells. */
+/** Every third diagonal has each stress and each feature several times. `--all` runs all cells. */
 const STRIDE = IS_ALL ? 1 : 3
-let cells = 0
+let row = 0
 
 for (const [name, feature] of Object.entries({ ...features, ...adapters })) {
   if (feature.isLong && !IS_ALL) continue
+  let diagonal = row++
   const cell = (stress, title, run) => {
-    if (feature.excused?.[stress] === undefined && cells++ % STRIDE === 0)
-      it(`${name} ${title}`, run)
+    if (diagonal++ % STRIDE > 0) return
+    if (feature.excused?.[stress] === undefined) it(`${name} ${title}`, run)
   }
   cell('burst', 'block the event loop only briefly in a burst on one name', () =>
     burst(feature, { names: 1, isAsync: false }),

@@ -165,7 +165,8 @@ export async function size(feature, optionsOf) {
       void use('large', { ...optionsOf(left + uses), ttlMs: 600_000 })
       if (left % 10 === 0) await world.advance(1)
     }
-    await world.advance(500)
+    // The virtual clock keeps a cancelled timer in its queue until it is due.
+    await world.advance(feature.timerMs ?? 500)
     const counted = all.reduce((sum, { cluster }) => sum + cluster.stats().memory.bytes, 0)
     return { counted, real: liveBytesNow() }
   }
