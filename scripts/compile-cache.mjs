@@ -1,4 +1,5 @@
-// Turns on Node's compile cache. Without it, each process of a test would strip the same types again.
+// Turns on Node's compile cache. Without it, each process of a test would strip and compile
+// the same files again.
 //   node --import ./scripts/compile-cache.mjs program.ts
 import { enableCompileCache, flushCompileCache } from 'node:module'
 

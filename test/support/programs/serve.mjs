@@ -1,12 +1,11 @@
 // Loads a module, and calls its exports for `Program`. This is JavaScript since it turns on the
-// compile cache for TypeScript: a flag for that would also slow down each worker thread.
+// compile cache: a flag for that would also slow down each worker thread.
 import { pathToFileURL } from 'node:url'
+import '../../../scripts/compile-cache.mjs'
 
 process.argv.splice(1, 1)
 const file = process.argv[1]
 process.on('disconnect', () => process.exit(1))
-
-if (file.endsWith('.ts')) await import('../../../scripts/compile-cache.mjs')
 
 process.on('message', async ({ id, name, args }) => {
   if (id === undefined) return
