@@ -22,6 +22,8 @@ describe('the allow list', () => {
     ['::/0', 'fd00::1', true],
     ['fd00::/8', 'fdff::1', true],
     ['fd00::/8', 'fe00::1', false],
+    ['fe80::/10', 'fe80::1%eth0', true],
+    ['10.0.0.0/8', '10.0.0.1%eth0', false],
     ['::ffff:10.0.0.0/104', '10.2.3.4', true],
     ['::ffff:10.0.0.0/104', '11.2.3.4', false],
   ])('with only the network %s makes has(%s) return %s', (network, host, expected) => {
@@ -70,6 +72,7 @@ describe('the allow list', () => {
     '10.0.0.0/33',
     '10.0.0.0/-1',
     'fd00::/129',
+    '::ffff:10.0.0.0/95',
     'x/8',
     '10.0.0.0/08',
   ])('refuses the invalid network "%s", and quotes it in the error', (value) => {
