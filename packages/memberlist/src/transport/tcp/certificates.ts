@@ -1,10 +1,6 @@
 import { constants, X509Certificate } from 'node:crypto'
-import {
-  createSecureContext,
-  type SecureContext,
-  type SecureContextOptions,
-  type TLSSocket,
-} from 'node:tls'
+import type { SecureContext, SecureContextOptions, TLSSocket } from 'node:tls'
+import { nodeTls } from '../../builtins.ts'
 import { systemCode } from '../errors.ts'
 import { certificateError, loadKeyPair, readPem } from './key-pair.ts'
 
@@ -51,7 +47,7 @@ export async function loadCredentials(
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   }
   try {
-    return { options, context: createSecureContext(options), expiresAt }
+    return { options, context: nodeTls().createSecureContext(options), expiresAt }
   } catch (error) {
     throw certificateError(certFile, `cannot be used: ${systemCode(error)}`)
   }

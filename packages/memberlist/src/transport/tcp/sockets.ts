@@ -1,5 +1,6 @@
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net'
-import tls from 'node:tls'
+import type tls from 'node:tls'
+import { nodeTls } from '../../builtins.ts'
 import { unmappedHost } from '../address.ts'
 import { systemCode } from '../errors.ts'
 import type { Endpoint } from '../transport.ts'
@@ -73,7 +74,7 @@ export class TlsSockets implements Sockets {
     this.versions = versions
     this.files = files
     this.credentials = credentials
-    this.server = tls.createServer({
+    this.server = nodeTls().createServer({
       ...SERVER_OPTIONS,
       ...credentials.options,
       ...versions,
@@ -121,9 +122,9 @@ export class TlsSockets implements Sockets {
       rejectUnauthorized: true,
       // Deno matches no IPv6 address that has a zone, such as `%eth0`.
       checkServerIdentity: (_host, certificate) =>
-        tls.checkServerIdentity(serverName.split('%')[0], certificate),
+        nodeTls().checkServerIdentity(serverName.split('%')[0], certificate),
     }
-    const socket = tls.connect(options, ready).setNoDelay()
+    const socket = nodeTls().connect(options, ready).setNoDelay()
     return socket.on('error', (error) => this.warn(host, tlsProblem(systemCode(error))))
   }
 

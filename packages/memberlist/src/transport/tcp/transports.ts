@@ -1,4 +1,4 @@
-import tls from 'node:tls'
+import { nodeTls } from '../../builtins.ts'
 import { calls } from '../../calls.generated.ts'
 import { MemberlistError } from '../../errors.ts'
 import type { UdpTcpOptions } from '../udp-tcp.ts'
@@ -36,11 +36,15 @@ export const dskitSettings = {
  */
 export async function openTcpTransport(options: TcpTransportOptions): Promise<TcpTransport> {
   calls.check('openTcpTransport', arguments)
+  const sockets = options.tls ? await dskitTlsSockets(options.tls) : plainSockets
+  return await FramedTransport.open(options, dskitFraming, sockets)
+}
+
+function dskitTlsSockets(tls: TlsOptions): Promise<TlsSockets> {
   // With TLS 1.3, Node always sends session tickets. dskit closes without reading them, which resets
   // the connection and cuts off large packets. So we listen with 1.2, unless Node forbids it.
-  const maxVersion = tls.DEFAULT_MIN_VERSION === 'TLSv1.3' ? 'TLSv1.3' : 'TLSv1.2'
-  const sockets = options.tls ? await TlsSockets.open(options.tls, { maxVersion }) : plainSockets
-  return await FramedTransport.open(options, dskitFraming, sockets)
+  const maxVersion = nodeTls().DEFAULT_MIN_VERSION === 'TLSv1.3' ? 'TLSv1.3' : 'TLSv1.2'
+  return TlsSockets.open(tls, { maxVersion })
 }
 
 /**
