@@ -5,7 +5,7 @@
 //
 // A length of -1 removes the key. The checksum covers the rest of the record.
 import { Buffer } from 'node:buffer'
-import { crc32 } from './crc32.ts'
+import { crc32 } from '@hearsay/memberlist/internal'
 import type { StorageBatch, StoredEntry } from './storage.ts'
 
 export const MIB = 1_048_576

@@ -20,4 +20,13 @@ describe('crc32', () => {
       { numRuns: 300 },
     )
   })
+
+  it('agrees with zlib at every length, also when it continues an earlier checksum', () => {
+    const all = Uint8Array.from({ length: 300 }, (_, at) => Math.imul(at, 0x9e3779b1) >>> 24)
+    for (let length = 4; length <= all.length; length++) {
+      const bytes = all.subarray(0, length)
+      expect(crc32(all, 0, length)).toBe(crc32OfZlib(bytes))
+      expect(crc32(all, 4, length, 0xfedcba98)).toBe(crc32OfZlib(bytes.subarray(4), 0xfedcba98))
+    }
+  })
 })

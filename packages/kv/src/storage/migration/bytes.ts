@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer'
-import { crcTables } from '../crc32.ts'
+import { crcTables } from '@hearsay/memberlist/internal'
 
-const CRC32C = crcTables(0x82f63b78, 4)
+const CRC32C = crcTables(0x82f63b78)
 
 /** Reads LevelDB's numbers and runs of bytes, and never throws. */
 export class Cursor {

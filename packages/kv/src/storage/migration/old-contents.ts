@@ -6,7 +6,7 @@
 //
 // Every write stored the ledger, so it proves that a reading has found each current record.
 import { Buffer } from 'node:buffer'
-import { crc32 } from '../crc32.ts'
+import { crc32 } from '@hearsay/memberlist/internal'
 import { HEAD_BYTES, MIB, pack, spaces } from '../records.ts'
 import type { StoredEntry } from '../storage.ts'
 import type { Contents, OnShare } from '../thread/contents.ts'
