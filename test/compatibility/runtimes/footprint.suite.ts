@@ -22,6 +22,21 @@ it('starting a cluster needs no locale data', async () => {
   for (const thread of [true, false]) expect((await start(thread)).localeCalls).toEqual([])
 })
 
+it.for([
+  ['@hearsay/memberlist', "Memberlist.create({ bind: { host: '127.0.0.1', port: 0 } })"],
+  ['hearsay', "joinCluster({ bind: { host: '127.0.0.1' }, join: [], logger: false })"],
+])('a first start with %s loads few files, and neither zlib nor TLS', async ([name, call]) => {
+  const program = `require('${name}').${call}.then(() => {
+      const builtIns = process.moduleLoadList.filter((each) => /^NativeModule (zlib|tls)$/.test(each))
+      console.log(JSON.stringify({ builtIns, files: Object.keys(require.cache) }))
+      process.exit()
+    })`
+  const command = [process.execPath, '--eval', program]
+  const { builtIns, files } = JSON.parse(await run(command, { cwd: root }))
+  expect(builtIns).toEqual([])
+  expect(files.length).toBeLessThan(10)
+})
+
 it('the worker thread starts even if code generation from strings is disallowed', async () => {
   await expect(start(true, '--disallow-code-generation-from-strings')).resolves.toBeDefined()
 })
