@@ -39,6 +39,8 @@ function storeWarnings(): string[] {
 
 /** Names of metrics as `/metrics` has them. */
 let exposed: ReadonlySet<string> = new Set()
+/** Names of the metrics that have a help text, from which the website builds its list. */
+let explained: ReadonlySet<string> = new Set()
 /** The series of histograms, whose names have a suffix. */
 let ofHistograms: readonly string[] = []
 beforeAll(async () => {
@@ -48,6 +50,7 @@ beforeAll(async () => {
   const metrics = new Metrics(agent, async () => [])
   const text = await metrics.text()
   exposed = new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name))
+  explained = new Set([...text.matchAll(/^# HELP (\S+) \S/gm)].map(([, name]) => name))
   ofHistograms = [...text.matchAll(/^# TYPE (\S+) histogram/gm)].flatMap(([, name]) =>
     ['bucket', 'sum', 'count'].map((suffix) => `${name}_${suffix}`),
   )
@@ -69,16 +72,15 @@ interface Dashboard {
   readonly templating: { readonly list: readonly { readonly name: string }[] }
 }
 
+it('/metrics explains every metric, as the manual says', () => {
+  expect(exposed.size).toBeGreaterThan(50)
+  expect([...exposed].filter((name) => !explained.has(name))).toEqual([])
+})
+
 describe.each(['docs', 'docs/zh'])('The manual in %s', (folder) => {
   const operations =
     read(`${folder}/operations/monitoring.md`) + read(`${folder}/reference/warnings.md`)
   const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
-
-  it('documents every metric', () => {
-    const documented = [...exposed].filter((name) => !/^(process|nodejs)_/.test(name))
-    expect(documented.length).toBeGreaterThan(50)
-    expect(documented.filter((name) => !spans.has(name))).toEqual([])
-  })
 
   it('documents every warning code and rejection reason', () => {
     const agent = [...read('packages/agent/src/daemon/run.ts').matchAll(/code: '([\w-]+)'/g)]

@@ -22,7 +22,6 @@ function fieldsOf(source: string, name: string) {
 }
 
 const calls = [
-  'JoinCluster',
   'Ready',
   'Shutdown',
   'Ask',
@@ -43,9 +42,7 @@ const codesOfNode = [
 const errorCodes = all(toolkit + memberlist + kv + serf + agent, /'(ERR_\w+)'/g)
 
 const expected: (readonly [page: string, what: string, names: string[]])[] = [
-  ...calls.map(
-    (call) => ['options', `field of ${call}Options`, fieldsOf(toolkit, `${call}Options`)] as const,
-  ),
+  ['options', 'option of joinCluster', fieldsOf(toolkit, 'JoinClusterOptions')],
   ['options', 'option of memberlist', fieldsOf(memberlist, 'CreateOptions')],
   ['options', 'setting of the store', fieldsOf(kv, 'KvSettings')],
   ['options', 'variable of the toolkit', all(toolkit, /\b(HEARSAY_\w+)/g)],
@@ -68,6 +65,17 @@ describe('docs/reference', () => {
     const text = read(`docs/reference/${page}.md`)
     expect(names).not.toEqual([])
     expect(names.filter((name) => !text.includes(`\`${name}\``))).toEqual([])
+  })
+
+  it.each(calls)('options.md leads to an API reference with every field of %sOptions', (call) => {
+    const [section] = all(
+      read('docs/api/hearsay.md'),
+      new RegExp(`^### ${call}Options$(.*?)^#{2,3} `, 'gms'),
+    )
+    const names = fieldsOf(toolkit, `${call}Options`)
+    expect(read('docs/reference/options.md')).toContain('../api/hearsay.md#cluster')
+    expect(names).not.toEqual([])
+    expect(names.filter((name) => !new RegExp(`\`${name}\\??\``).test(section))).toEqual([])
   })
 
   it("agent.md has the agent's current flags (npm run docs)", async () => {
