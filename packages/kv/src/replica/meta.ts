@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
+import { type Field, uint } from '../wire/fields.ts'
 import { decodeFormat1Vector } from '../wire/format-1.ts'
 import { history as historyField } from '../wire/history.ts'
 import { type StoreMemory, storeMemory } from '../wire/store-memory.ts'
@@ -6,6 +7,7 @@ import { type UnfinishedCopy, unfinishedCopy } from '../wire/unfinished-copy.ts'
 import type { OriginHistory, ReplicaHistory } from './history.ts'
 
 const VERSION = 1
+const timeField = uint()
 
 export interface ReplicaMeta {
   /** See `ReplicaState.discardedUntil`. */
@@ -25,33 +27,28 @@ export type MetaRecord = readonly [name: string, record: Uint8Array | undefined]
  *     copy      version u8 = 1 | unfinishedCopy, only while there is one
  *     stores    version u8 = 1 | storeMemory
  */
-export function encodeTime(discardedUntil: number): MetaRecord {
-  const writer = new ByteWriter(16)
+function encode<Value>(name: string, field: Field<Value>, value: Value, bytes = 1_024): MetaRecord {
+  const writer = new ByteWriter(bytes)
   writer.byte(VERSION)
-  writer.uint(Math.floor(discardedUntil))
-  return ['time', writer.take()]
+  field.write(writer, value)
+  return [name, writer.take()]
+}
+
+export function encodeTime(discardedUntil: number): MetaRecord {
+  return encode('time', timeField, Math.floor(discardedUntil), 16)
 }
 
 export function encodeHistory(history: ReplicaHistory): MetaRecord {
-  const writer = new ByteWriter(64 + history.size * 16)
-  writer.byte(VERSION)
-  historyField.write(writer, history.list())
-  return ['history', writer.take()]
+  return encode('history', historyField, history.list(), 64 + history.size * 16)
 }
 
 export function encodeCopy(copy: UnfinishedCopy): MetaRecord {
   if (copy.sources.length + copy.inherited.length === 0) return ['copy', undefined]
-  const writer = new ByteWriter(1_024)
-  writer.byte(VERSION)
-  unfinishedCopy.write(writer, copy)
-  return ['copy', writer.take()]
+  return encode('copy', unfinishedCopy, copy)
 }
 
 export function encodeStores(memory: StoreMemory): MetaRecord {
-  const writer = new ByteWriter(1_024)
-  writer.byte(VERSION)
-  storeMemory.write(writer, memory)
-  return ['stores', writer.take()]
+  return encode('stores', storeMemory, memory)
 }
 
 /**
@@ -73,7 +70,7 @@ export function decodeMeta(
   const readers = [time, history, copy, stores]
   if (readers.some((reader) => reader.byte() !== VERSION)) return undefined
   const meta = {
-    discardedUntil: time.uint(),
+    discardedUntil: timeField.read(time),
     history: historyField.read(history),
     copy: unfinishedCopy.read(copy),
     stores: storeMemory.read(stores),
