@@ -18,9 +18,6 @@ interface AckWaiter {
 export class AckWaiters {
   private readonly waiting = new PendingMap<Write, AckWaiter>()
   private readonly clock: Clock
-  /** How many of the waiting writes are conditional. */
-  private conditional = 0
-  private readonly onIdle: (() => void)[] = []
 
   constructor(clock: Clock) {
     this.clock = clock
@@ -47,8 +44,6 @@ export class AckWaiters {
         this.waiting.delete(write)
         const isLate = outcome === 'enough' && dueAt !== undefined && this.clock.now() > dueAt
         resolve({ outcome: isLate ? 'timeout' : outcome, holders })
-        if (!isConditional || --this.conditional > 0) return
-        for (const notify of this.onIdle.splice(0)) notify()
       }
       const aborted = (): void => settle('aborted')
       // The timeout is deferred by one turn: if the event loop was blocked, the acknowledgement may
@@ -56,7 +51,6 @@ export class AckWaiters {
       const timedOut = (): void => this.clock.defer(() => settle('timeout'))
       const cancelTimeout = this.clock.after(timeoutMs, timedOut, true)
       const unwatch = onAbort(signal, aborted)
-      if (isConditional) this.conditional++
       this.waiting.set(write, { needed, holders, settle })
       if (signal?.aborted === true) aborted()
     })
@@ -72,12 +66,6 @@ export class AckWaiters {
   /** Ends the wait early, because no member is left to ask. */
   end(write: Write, outcome: Outcome): void {
     this.waiting.get(write)?.settle(outcome)
-  }
-
-  /** Resolves when no conditional write waits. */
-  idle(): Promise<void> {
-    if (this.conditional === 0) return Promise.resolve()
-    return new Promise((done) => this.onIdle.push(done))
   }
 
   close(): void {

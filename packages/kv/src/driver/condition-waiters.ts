@@ -23,6 +23,8 @@ export class ConditionWaiters {
   /** For each waiting write, the function that gives it up. */
   private readonly waiting = new Set<(error: KvError) => void>()
   private bytes = 0
+  /** The conditional writes without an outcome, including those that wait for confirmations. */
+  private unfinished = 0
   private readonly onIdle: (() => void)[] = []
 
   constructor(driver: ReplicaDriver) {
@@ -41,14 +43,13 @@ export class ConditionWaiters {
   wait<Result>(call: WaitingWrite, write: () => Promise<Result>): Promise<Result> {
     const { driver } = this
     const { key, ifVersion, isPlain, isOrdered, check, bytes, timeoutMs, signal } = call
-    return new Promise((resolve, reject) => {
+    const outcome = new Promise<Result>((resolve, reject) => {
       let [cancelTimeout, unwatch] = [nothing, nothing]
       const end = (): void => {
         cancelTimeout()
         unwatch()
         this.waiting.delete(giveUp)
         this.bytes -= bytes
-        if (this.size === 0) for (const notify of this.onIdle.splice(0)) notify()
       }
       const fail = (error: KvError): void => {
         end()
@@ -79,11 +80,19 @@ export class ConditionWaiters {
       if (isPlain) return
       cancelTimeout = this.after(timeoutMs, () => fail(timeoutError(key, withdraw(), timeoutMs)))
     })
+    if (isPlain) return outcome
+    this.unfinished++
+    outcome.then(this.finished, this.finished)
+    return outcome
   }
 
-  /** Resolves when no write waits. */
+  /** Resolves when every conditional write has its outcome. A plain write waits only for those. */
   idle(): Promise<void> {
-    return this.size === 0 ? Promise.resolve() : new Promise((done) => this.onIdle.push(done))
+    return this.unfinished === 0 ? Promise.resolve() : new Promise((done) => this.onIdle.push(done))
+  }
+
+  private readonly finished = (): void => {
+    if (--this.unfinished === 0) for (const notify of this.onIdle.splice(0)) notify()
   }
 
   close(): void {

@@ -296,7 +296,7 @@ export class NativeStore extends BaseStore implements KvStore {
       noticesStall: true,
       peers: () => this.replica.peers.all.map(({ name }) => name),
       handOver: (member) => this.driver.handOver(member),
-      idle: () => this.conditionWaiters.idle().then(() => this.ackWaiters.idle()),
+      idle: () => this.conditionWaiters.idle(),
     }
   }
 
