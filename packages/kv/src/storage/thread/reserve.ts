@@ -12,9 +12,13 @@ import { type Log, WORKING_BYTES } from './log.ts'
 const RESERVE_BYTES = 8 * MIB
 /** A store can go on writing with this much free space, plus an eighth of its records. */
 export const NEEDED_BYTES = RESERVE_BYTES + WORKING_BYTES
+/** Measuring the log and the reserve costs almost half as much as a commit, so writes share it. */
+const CHECK_BYTES = MIB / 16
 
 export class Reserve {
   private readonly path: string
+  /** The bytes written since the reserve was found whole, or Infinity if it may not be whole. */
+  private uncheckedBytes = Infinity
 
   constructor(directory: string) {
     this.path = join(directory, 'reserve')
@@ -22,8 +26,9 @@ export class Reserve {
 
   /** Appends to the log, and frees the space of its dead records if the disk is full. */
   append(log: Log, records: Uint8Array): void {
+    this.uncheckedBytes += records.length
     const append = (share: number): void => {
-      this.hold(log.usedBytes + records.length, share)
+      if (this.uncheckedBytes >= CHECK_BYTES) this.hold(log.usedBytes + records.length, share)
       // A large write that fits only into the write-ahead log would stay there, and block all cleaning.
       if (records.length > MIB && log.spareBytes < 2 * records.length) {
         throw new Error('the disk is full')
@@ -31,6 +36,7 @@ export class Reserve {
       log.append(records)
     }
     if (fits(() => append(1))) return
+    this.uncheckedBytes = Infinity
     const makeRoom = (): void => log.makeRoom(NEEDED_BYTES + 2 * records.length)
     try {
       if (!fits(makeRoom)) {
@@ -45,6 +51,7 @@ export class Reserve {
   }
 
   release(): void {
+    this.uncheckedBytes = Infinity
     rmSync(this.path, { force: true })
   }
 
@@ -56,6 +63,7 @@ export class Reserve {
     // Zeros would take no space on a file system that compresses.
     if (held < wanted) appendFileSync(this.path, randomBytes(wanted - held), { mode: 0o600 })
     else if (held > wanted) truncateSync(this.path, wanted)
+    if (share === 1) this.uncheckedBytes = 0
   }
 }
 
