@@ -36,6 +36,7 @@ async function start(home: string, folder: string, ...older: unknown[]) {
       joined: older.map((name) => ({ name })),
       changes: { add: (each) => listeners.push(each) },
     },
+    membership: { members: [] },
     state: { get: (name) => name, set, watch() {} },
   }
   const { coordinator, place } = defaultFile(node, folder, home)

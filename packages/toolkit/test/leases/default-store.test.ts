@@ -2,6 +2,7 @@ import { networkInterfaces } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { internalsOf } from '../../src/adapters/support/internals.ts'
 import { clusterSettings } from '../../src/config/settings.ts'
+import { FOLDER } from '../../src/leases/identity/places.ts'
 import { anHour, codesOf, deploy, Runs, winners } from './support.ts'
 
 const key = Buffer.alloc(32, 7).toString('base64')
@@ -106,6 +107,15 @@ describe('the default store', () => {
     const startedAt = world.now
     expect(await winners([all[0]], 'job')).toBe(1)
     expect(world.now - startedAt).toBeLessThan(100)
+  })
+
+  it("waits for the announcement of a peer that has not adopted this process's folder", async () => {
+    const { world, all } = await deploy(2)
+    all[1].node.state.set(FOLDER, 'b'.repeat(16))
+    await world.settle()
+    const startedAt = world.now
+    expect(await winners([all[0]], 'job')).toBe(1)
+    expect(world.now - startedAt).toBeGreaterThanOrEqual(250)
   })
 
   it('does not count its first check against the first lease', async () => {
