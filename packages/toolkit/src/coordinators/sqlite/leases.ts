@@ -18,14 +18,13 @@ const ACQUIRE = `INSERT INTO leases
   WHERE NOT EXISTS (SELECT 1 FROM leases WHERE app = :app AND name = '' AND until > :now)
   ON CONFLICT DO UPDATE SET holder = excluded.holder, ttl = :ttl, until = max(until, excluded.until),
     token = iif(holder IS excluded.holder, token, max(token + 1, excluded.token))
-  WHERE holder IS excluded.holder OR until <= :now RETURNING name, token`
+  WHERE holder IS NULL OR holder = excluded.holder OR until <= :now RETURNING name, token`
 
 const IS_HELD = `app = :app AND (name, holder, token) IN
   (SELECT value ->> 0, value ->> 1, value ->> 2 FROM json_each(:rows))`
 const RENEW = `UPDATE leases SET until = max(until, :now + :ttl) WHERE ${IS_HELD}
   RETURNING name, holder, token`
-// A second keeps the lease free if the next holder has read the clock just before we did.
-const RELEASE = `UPDATE leases SET holder = NULL, until = :now - 1000 WHERE ${IS_HELD}`
+const RELEASE = `UPDATE leases SET holder = NULL, until = :now WHERE ${IS_HELD}`
 
 interface LeaseRow {
   readonly name: string
