@@ -1,7 +1,7 @@
 import { isChange } from '../../node/members/member-state-wire.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { SharedWrites } from '../../node/shared-writes.ts'
-import { LAST_PLACE, leaseNameOf, PLACE } from './lock-request.ts'
+import { LAST_PLACE, leaseNameOf, PLACE } from './polling-places.ts'
 
 /** A one-way message with part of a change of the member state. */
 const PLACES = 'hearsay:lock-places'
