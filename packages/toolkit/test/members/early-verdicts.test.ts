@@ -251,7 +251,7 @@ describe('an unconfirmed failure report about a process whose link is still open
     all[0].crash()
     await world.advance(10)
     expect(events).toEqual([`fail ${all[0].name}`, `fail ${all[0].name}`])
-    expect(all[1].node.view.provisional.names).toEqual([all[0].name])
+    expect(all[1].node.view.provisional.staying).toEqual([all[0].name])
   })
 
   it('takes effect only once it is confirmed, if the link goes silent without closing', async () => {

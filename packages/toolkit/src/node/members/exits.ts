@@ -32,7 +32,7 @@ export class Exits {
    * Emits when no more work can run under the leases of a process. It may emit several times for
    * one process.
    */
-  readonly ended: Emitter<[name: string, instanceId: string]>
+  readonly ended: Emitter<[instanceId: string]>
   /** True if this process is exiting with unfinished work under a lease. */
   hasUnfinishedWork = false
   private readonly node: Parts
@@ -44,9 +44,9 @@ export class Exits {
     this.ended = new Emitter((error) => node.failed('Removing a member', error))
   }
 
-  bye(name: string, instanceId: string, isExiting: boolean): void {
+  bye(instanceId: string, isExiting: boolean): void {
     const { exiting } = this
-    if (!isExiting) this.ended.emit(name, instanceId)
+    if (!isExiting) this.ended.emit(instanceId)
     else if (exiting.size < MAX_EXITING) {
       exiting.add(instanceId)
       this.node.clock.after(LONGEST_EXIT_MS, () => exiting.delete(instanceId))
@@ -80,7 +80,7 @@ export class Exits {
     clock.after(STATEMENT_MS + travelMs, () =>
       clock.defer(() => {
         stopListening()
-        if (!isRunning) this.ended.emit(name, instanceId)
+        if (!isRunning) this.ended.emit(instanceId)
       }),
     )
   }

@@ -29,15 +29,13 @@ interface Parts {
  * takes the member's name.
  */
 export class ProvisionalFailures {
-  /** Emits when a provisional failure begins, before the member and its state are removed. */
-  readonly began: Emitter<[name: string]>
   /**
    * Emits when a failure is no longer provisional, whether it was confirmed or the member came
    * back.
    */
-  readonly ended: Emitter<[name: string]>
-  /** Emits when a member has left or has failed for good, with the instance id that it had. */
-  readonly confirmed: Emitter<[name: string, instanceId: string | undefined, 'left' | 'failed']>
+  readonly ended: Emitter<[]>
+  /** Emits when a member has left or has failed for good. */
+  readonly confirmed: Emitter<[name: string]>
   private readonly state: MemberState
   /**
    * The unconfirmed failures, by member name. The map needs no size limit, because it holds only
@@ -49,7 +47,6 @@ export class ProvisionalFailures {
     const { membership, state } = node
     const failed = (error: unknown): void => node.failed('Removing a member', error)
     this.state = state
-    this.began = new Emitter(failed)
     this.ended = new Emitter(failed)
     this.confirmed = new Emitter(failed)
     membership.failsEarly.add((name) => {
@@ -58,7 +55,6 @@ export class ProvisionalFailures {
         known.isListed = false
         return
       }
-      this.began.emit(name)
       const instanceId = state.instanceOf(name)
       this.byName.set(name, {
         instanceId,
@@ -67,9 +63,9 @@ export class ProvisionalFailures {
         waiting: [],
       })
     })
-    membership.absent.add((name, how) => {
+    membership.absent.add((name) => {
       const failure = this.byName.get(name)
-      if (failure === undefined) this.confirmed.emit(name, state.instanceOf(name), how)
+      if (failure === undefined) this.confirmed.emit(name)
       else if (failure.isListed) this.end(name, failure, true)
     })
     membership.staysFailed.add((name) => {
@@ -90,10 +86,6 @@ export class ProvisionalFailures {
    */
   get staying(): string[] {
     return [...this.byName].flatMap(([name, { wasLeaving }]) => (wasLeaving ? [] : name))
-  }
-
-  get names(): string[] {
-    return [...this.byName.keys()]
   }
 
   get size(): number {
@@ -121,10 +113,10 @@ export class ProvisionalFailures {
     this.end(name, failure, instanceId !== undefined && instanceId !== this.state.instanceOf(name))
   }
 
-  private end(name: string, { instanceId, waiting }: Failure, hasFailed: boolean): void {
+  private end(name: string, { waiting }: Failure, hasFailed: boolean): void {
     this.byName.delete(name)
-    this.ended.emit(name)
-    if (hasFailed) this.confirmed.emit(name, instanceId, 'failed')
+    this.ended.emit()
+    if (hasFailed) this.confirmed.emit(name)
     for (const resume of waiting) resume()
   }
 }
