@@ -1,7 +1,6 @@
 import { hash } from 'node:crypto'
 import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
-import type { Logger } from '../config/settings.ts'
 import type { LateCalls } from '../node/lifecycle/late-calls.ts'
 import {
   type Counted,
@@ -37,7 +36,6 @@ export type Done = (counted: Counted, isFromOwner: boolean) => void
 
 /** The services that all limiters of a process share. */
 export interface LimiterHost {
-  readonly logger: Logger
   readonly totals: { allowed: number; refused: number }
   /**
    * The cache of refused keys. All limiters share one cache, so that its size does not grow with

@@ -86,7 +86,6 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.seen.onGuess = (key) => guessed.add(key)
     this.byName = new Named(clock)
     this.host = {
-      logger: node.logger,
       totals: this.totals,
       refusals: new Refusals(clock),
       reserves: new Reserves(clock, share),

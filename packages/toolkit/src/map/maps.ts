@@ -188,7 +188,6 @@ export class Maps implements Feature {
     const prefix = prefixOf(name)
     const map: ReplicatedMap = new ReplicatedMap<unknown>(name, {
       index: this.indexOf(prefix),
-      logger: this.node.logger,
       slices: this.node.slices,
       write: (key, value, options) =>
         this.node.lateCalls.paced(

@@ -3,7 +3,6 @@ import { calls } from '../common/calls.generated.ts'
 import { checkTiming } from '../common/checks.ts'
 import { checkEvent, Emitter, type ListenerOptions, listen, type Stop } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
-import type { Logger } from '../config/settings.ts'
 import type { Slices } from '../node/load/slices.ts'
 import { type MapIndex, prefixOf } from './map-index.ts'
 import { encodeStored } from './stored-value.ts'
@@ -33,7 +32,6 @@ export interface SetOptions extends DeleteOptions {
 }
 
 export interface MapHost {
-  readonly logger: Logger
   readonly index: Pick<MapIndex, 'get' | 'keysOf'>
   readonly slices: Slices
   /** Writes a value and replicates it to all processes. An undefined value deletes the key. */

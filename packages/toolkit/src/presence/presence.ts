@@ -7,7 +7,6 @@ import {
   type Stop,
   stopOf,
 } from '../common/emitter.ts'
-import type { Logger } from '../config/settings.ts'
 import type { Share } from '../node/load/memory.ts'
 import type { TaskQueue } from '../node/load/slices.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
@@ -59,7 +58,6 @@ export interface Announcement<Meta = unknown> {
 
 /** The cluster services that a presence uses. */
 export interface PresenceHost<Meta> {
-  readonly logger: Logger
   readonly clock: Clock
   readonly share: Share
   /** The queue in which listeners are called. */

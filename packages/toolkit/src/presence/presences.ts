@@ -53,7 +53,6 @@ export class Presences implements Feature {
     if (known !== undefined) return known as Presence<Meta>
     const { node } = this
     const presence: Presence = new Presence<unknown>(name, options, {
-      logger: node.logger,
       clock: node.clock,
       share: node.memory.shares.members,
       events: this.events,

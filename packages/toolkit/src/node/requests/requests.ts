@@ -242,21 +242,16 @@ export class Requests {
   }
 
   /**
-   * Sends a one-way message to a handler: at most once, and in order with other small messages and
-   * requests to that member. The message is dropped if no link to the member opens within a second,
-   * or if the link is overloaded.
+   * Sends a one-way message to a peer's handler: at most once, and in order with other small
+   * messages and requests to that member. The message is dropped if no link to the member opens
+   * within a second, or if the link is overloaded.
    * @param priority an `unordered` message may overtake earlier messages and writes to maps
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE
    */
   send(member: string, handler: string, value: unknown, priority: Priority = 'ordered'): void {
     const content = encodeContent(value)
-    if (member !== this.host.self()) {
-      if (priority === 'ordered' || priority === 'trailing') this.sendWrites(member, handler)
-      this.host.links()?.send(member, handler, content, priority)
-    } else {
-      const caller = new Caller(member, undefined, Number.POSITIVE_INFINITY)
-      void Promise.resolve().then(() => this.run(handler, undefined, asReceived(content), caller))
-    }
+    if (priority === 'ordered' || priority === 'trailing') this.sendWrites(member, handler)
+    this.host.links()?.send(member, handler, content, priority)
   }
 
   /** Sends a request that is already encoded. Returns the same cancel function as `dispatch`. */
