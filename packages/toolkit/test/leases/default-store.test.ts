@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { internalsOf } from '../../src/adapters/support/internals.ts'
 import { clusterSettings } from '../../src/config/settings.ts'
-import { FOLDER } from '../../src/leases/identity/places.ts'
+import { FOLDER } from '../../src/leases/identity/store-agreement.ts'
 import { anHour, codesOf, deploy, Runs, winners } from './support.ts'
 
 const key = Buffer.alloc(32, 7).toString('base64')
