@@ -11,6 +11,7 @@
 
 import { detached } from '@hearsay/memberlist/internal'
 import type * as Host from 'next/dist/server/lib/incremental-cache/file-system-cache.js'
+import { onceEach } from '../../common/once-each.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { type Build, readBuild } from './build.ts'
 import { Copies } from './copies.ts'
@@ -84,7 +85,12 @@ export class ReplacedEntries {
   /** The entries that were stored up to this time count as outdated. */
   private allUpTo = NEVER
   private knownBuild: Build | undefined
-  private readonly reported = new Set<string>()
+  /** Logs each reason only once, because any visitor can send the header of `res.revalidate()`. */
+  private readonly reportLocal = onceEach((reason) =>
+    console.error(
+      `hearsay: res.revalidate() may reach only this process. The cache handler cannot recognize it, because ${reason}. If you have upgraded Next.js, upgrade hearsay too.`,
+    ),
+  )
 
   constructor(node: ClusterNode, cache: LocalCache, announce: ReplacedEntries['announce']) {
     this.cache = cache
@@ -256,15 +262,6 @@ export class ReplacedEntries {
     else if (given !== secret) this.reportLocal("a request did not have this build's secret")
     else return true
     return false
-  }
-
-  /** Logs each reason only once, because any visitor can send the header of `res.revalidate()`. */
-  private reportLocal(reason: string): void {
-    if (this.reported.has(reason)) return
-    this.reported.add(reason)
-    console.error(
-      `hearsay: res.revalidate() may reach only this process. The cache handler cannot recognize it, because ${reason}. If you have upgraded Next.js, upgrade hearsay too.`,
-    )
   }
 
   private build(): Build | undefined {

@@ -36,12 +36,3 @@ export function wrongSettings(engine: string, error: unknown): SetupError {
 export function otherStoreWarning(kind: 'schema' | 'database', own: string, other: string): string {
   return `This process uses hearsay's tables in the ${kind} ${own}, but the ${kind} ${other} has live processes of the same \`app\`. Both groups run every job and can hold the same lock. If they are separate deployments, give each its own \`app\`. Otherwise go back to one ${kind}, and see "Move the tables" on the page "Operate a coordinator".`
 }
-
-/** Wraps `warn` so that each distinct warning is logged only once. */
-export function onceEach(warn: (text: string) => void): (text: string) => void {
-  const given = new Set<string>()
-  return (text) => {
-    if (!given.has(text)) warn(text)
-    given.add(text)
-  }
-}

@@ -1,3 +1,4 @@
+import { WarningInterval } from '../../common/warning-interval.ts'
 import { renewalTimeoutMs } from '../../leases/store/attempt.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
@@ -27,7 +28,7 @@ export class SlowRenewals {
   private readonly parts: Parts
   private readonly timeoutMs: number
   private inARow = 0
-  private warnedAt = Number.NEGATIVE_INFINITY
+  private readonly warnings = new WarningInterval(WARNING_INTERVAL_MS)
 
   constructor(parts: Parts) {
     this.parts = parts
@@ -55,8 +56,7 @@ export class SlowRenewals {
   private warn(leases: number): void {
     const { parts, timeoutMs } = this
     const { clock, engine, advice = "Check the server's load and the network." } = parts
-    if (clock.now() < this.warnedAt + WARNING_INTERVAL_MS) return
-    this.warnedAt = clock.now()
+    if (!this.warnings.admit(clock.now())) return
     parts.warn(
       `${engine} keeps taking over ${Math.round(timeoutMs / 2)} ms to renew this process's leases (${leases} now). At ${Math.round(timeoutMs)} ms, the process loses its locks, singletons and objects. ${advice} To renew less, raise \`leaseMs\` or lower the objects' \`idleMs\`.`,
     )

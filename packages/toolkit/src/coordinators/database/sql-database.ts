@@ -1,9 +1,10 @@
 import { systemClock, throwIfAborted } from '@hearsay/memberlist/internal'
+import { onceEach } from '../../common/once-each.ts'
 import { CircuitBreaker } from '../circuit-breaker.ts'
 import { NoAnswerError, withDeadline } from '../deadline.ts'
 import { failureOf } from '../engine.ts'
 import { CurrentServer } from './current-server.ts'
-import { type Explainer, explained, onceEach } from './errors.ts'
+import { type Explainer, explained } from './errors.ts'
 import { type ConnectionSource, Pool, type PooledConnection } from './pool.ts'
 
 export interface SqlConnection<Query> extends PooledConnection {

@@ -1,3 +1,4 @@
+import { onceEach } from '../../common/once-each.ts'
 import { Condition } from '../../common/timing.ts'
 import type { Logger } from '../../config/settings.ts'
 import type { Clock } from '../../runtime/runtime.ts'
@@ -32,15 +33,18 @@ export class Leaving {
   signalledAt: number | undefined
   /** The time at which the platform will kill the process, if it is known. */
   killedAt = Number.POSITIVE_INFINITY
+  /**
+   * Logs each distinct warning once. The handover runs at SIGTERM and again at `leave()`, and would
+   * report a loss twice.
+   */
+  readonly warn: (text: string) => void
   private readonly clock: Clock
-  private readonly logger: Logger
-  private readonly warned = new Set<string>()
 
   constructor(clock: Clock, logger: Logger) {
     this.idle = new Condition(clock)
     this.work = new RunningWork(clock, this.idle)
     this.clock = clock
-    this.logger = logger
+    this.warn = onceEach((text) => logger.warn(text))
   }
 
   endBy(time: number): void {
@@ -76,14 +80,5 @@ export class Leaving {
   /** Resolves when a waiting step should check again: once some work has ended, or after a moment. */
   nextCheck(): Promise<void> {
     return this.idle.wait(POLL_MS)
-  }
-
-  /**
-   * Logs each distinct warning once. The handover runs at SIGTERM and again at `leave()`, and would
-   * report a loss twice.
-   */
-  warn(text: string): void {
-    if (!this.warned.has(text)) this.logger.warn(text)
-    this.warned.add(text)
   }
 }
