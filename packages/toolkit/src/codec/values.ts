@@ -384,7 +384,7 @@ function markOf(
   return `d${Number.isNaN(time) ? '' : time}`
 }
 
-function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
+export function hasToJson(value: unknown): value is { toJSON(key?: string): unknown } {
   return typeof value === 'object' && typeof (value as Partial<Date> | null)?.toJSON === 'function'
 }
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { RESERVED } from '../common/checks.ts'
+import { amount, fields, oneOf, optional, text, where } from '../common/shapes.ts'
 import type { Claims } from '../leases/claims/claims.ts'
 import type { Maps } from '../map/maps.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
@@ -230,22 +231,14 @@ function timeOf(record: unknown): number {
   return isRunRecord(record) ? record.scheduledAt : Number.NEGATIVE_INFINITY
 }
 
+const isTime = where(amount, (time) => time < 1e15)
 /** Checks the shape of a record, because an agent's client can write any value to any key. */
-function isRunRecord(value: unknown): value is RunRecord {
-  const {
-    job,
-    scheduledAt,
-    member,
-    startedAt,
-    durationMs = 0,
-    outcome,
-  } = Object(value) as RunRecord
-  return (
-    typeof job === 'string' &&
-    typeof member === 'string' &&
-    [scheduledAt, startedAt, durationMs].every(
-      (time) => Number.isFinite(time) && time >= 0 && time < 1e15,
-    ) &&
-    jobOutcomes.includes(outcome)
-  )
-}
+const isRunRecord = fields<RunRecord>({
+  job: text,
+  scheduledAt: isTime,
+  member: text,
+  instanceId: text,
+  startedAt: isTime,
+  durationMs: optional(isTime),
+  outcome: oneOf(...jobOutcomes),
+})

@@ -1,9 +1,10 @@
 import { isDate, tagOf } from '@hearsay/memberlist/internal'
 import { isCarried, isRawJson } from '../../codec/built-ins.ts'
+import { hasToJson } from '../../codec/values.ts'
 
 /**
- * Converts a value as JSON would, but keeps bytes, dates, URLs and the Temporal types. The libraries that we adapt pass on
- * any value that the application gives them.
+ * Converts a value as JSON would, but keeps bytes, dates, URLs and the Temporal types. The libraries
+ * that we adapt pass on any value that the application gives them.
  */
 export function asJson(value: unknown): unknown {
   if (typeof value === 'function' || typeof value === 'symbol') return undefined
@@ -19,8 +20,4 @@ export function asJson(value: unknown): unknown {
   if (isRawJson(value)) return JSON.parse(value.rawJSON)
   if (Array.isArray(value)) return value.map((each) => asJson(each) ?? null)
   return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, asJson(each)]))
-}
-
-function hasToJson(value: object): value is { toJSON(): unknown } {
-  return 'toJSON' in value && typeof value.toJSON === 'function'
 }
