@@ -155,9 +155,8 @@ export class SharedWrites {
     if (lacking.length === 0) return
     for (const [name, isLacking] of watchers) {
       if (!lacking.includes(name)) continue
-      const leases = unconfirmed.get(name) ?? new Map<string, () => boolean>()
+      const leases = unconfirmed.getOrInsert(name, new Map())
       leases.set(leases.size < MAX_UNCONFIRMED ? lease : EVERY_LEASE, isLacking)
-      unconfirmed.set(name, leases)
       requests.send(name, END_OF_WRITES, undefined, 'trailing')
     }
     this.warn(

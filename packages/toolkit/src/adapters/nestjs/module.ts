@@ -55,8 +55,7 @@ export class HearsayModule
   constructor(cluster: Cluster, modules?: ModulesContainer, http?: HttpAdapterHost) {
     this.http = http
     this.cluster = cluster
-    this.users = (usersByCluster.get(cluster) ?? new Set()).add(this)
-    usersByCluster.set(cluster, this.users)
+    this.users = usersByCluster.getOrInsert(cluster, new Set()).add(this)
     if (modules !== undefined) modulesByCluster.set(cluster, modules)
     // Make this module shut down last. Nest shuts modules down in order of their distance from the
     // root, and gives all global modules the same finite distance.

@@ -46,7 +46,7 @@ function reschedule(prototype: Methods, key: string | symbol, name: Job['name'])
   const interval = Reflect.getMetadata(INTERVAL, method) as { timeout: number } | undefined
   const isScheduled = cron !== undefined || interval !== undefined
   const job: Job = { key, name, intervalMs: interval?.timeout, isScheduled }
-  jobsByPrototype.set(prototype, [...(jobsByPrototype.get(prototype) ?? []), job])
+  jobsByPrototype.getOrInsert(prototype, []).push(job)
   if (!isScheduled) return
   async function scheduled(this: Methods, ...given: unknown[]): Promise<void> {
     const jobs = jobsByInstance.get(this)

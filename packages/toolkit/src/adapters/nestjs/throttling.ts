@@ -30,9 +30,9 @@ const byCluster = new WeakMap<Internals, Throttling>()
  * counts.
  */
 export function throttlingOf(internals: Internals): Throttling {
-  const throttling = byCluster.get(internals) ?? internals.node.add(new Throttling(internals))
-  byCluster.set(internals, throttling)
-  return throttling
+  return byCluster.getOrInsertComputed(internals, () =>
+    internals.node.add(new Throttling(internals)),
+  )
 }
 
 /**

@@ -20,11 +20,8 @@ const bySource = new WeakMap<Source, Map<string, Shared>>()
  * share one underlying listener, because Node warns of a leak at eleven listeners.
  */
 export function listen(source: Source, event: string, listener: Listener): () => void {
-  const events = bySource.get(source) ?? new Map<string, Shared>()
-  bySource.set(source, events)
-  const shared = events.get(event) ?? share()
+  const shared = bySource.getOrInsert(source, new Map()).getOrInsertComputed(event, share)
   if (shared.listeners.size === 0) source.on(event, shared.dispatch)
-  events.set(event, shared)
   shared.listeners.add(listener)
   return () => {
     shared.listeners.delete(listener)

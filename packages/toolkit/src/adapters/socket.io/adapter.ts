@@ -383,9 +383,7 @@ function countNamespaces(cluster: Cluster, change: number): void {
  */
 function warnOfNoRoom(cluster: Cluster, name: string, error: unknown): void {
   const { clock, logger } = internalsOf(cluster).node
-  const interval = warnings.get(cluster) ?? new WarningInterval()
-  warnings.set(cluster, interval)
-  if (!interval.admit(clock.now())) return
+  if (!warnings.getOrInsert(cluster, new WarningInterval()).admit(clock.now())) return
   logger.warn(
     `The Socket.IO namespace ${JSON.stringify(name.slice(0, 100))} cannot receive messages from the other servers yet. ${messageOf(error)}`,
   )

@@ -94,9 +94,7 @@ export class Heartbeats {
     // wrapper may look up its transaction in an AsyncLocalStorage.
     const session = { send: AsyncResource.bind((text: string) => fenced.session.send(text)) }
     const fresh = { ...fenced, session, tokens: new Map(), seenAt: now, usedAt: now, blindMs: 0 }
-    const watched = this.watched.get(id) ?? fresh
-    watched.tokens.set(name, token)
-    this.watched.set(id, watched)
+    this.watched.getOrInsert(id, fresh).tokens.set(name, token)
     this.schedule()
   }
 
