@@ -25,7 +25,6 @@ export function attempt<Result>(
   call: (signal: AbortSignal) => Promise<Result>,
   limitMs = ATTEMPT_MS,
 ): Promise<Result> {
-  // A store may listen to the signal once for each lease of a batch.
   const controller = new AbortController()
   return new Promise((resolve, reject) => {
     const calling = call(controller.signal)
