@@ -73,7 +73,7 @@ export const agentFlags = {
   ),
   set: collected(
     'NAME=VALUE',
-    'change one gossip setting, such as probeIntervalMs=500',
+    'change one gossip setting, such as probeIntervalMs=2000',
     readSettings,
   ),
   meta: collected(

@@ -52,6 +52,11 @@ describe('An agent', () => {
     })
   })
 
+  test('accepts the setting that the help gives as an example of --set', async () => {
+    const set = /\w+=\d+/.exec(agentFlags.set.meaning) ?? ['no example']
+    await expect(configure({ set: [...set] })).resolves.toBeDefined()
+  })
+
   test('applies --set values on top of the profile', async () => {
     const given = { profile: ['wan'], set: ['probeIntervalMs=6000', 'enableCompression=false'] }
     expect((await configure(given)).settings).toMatchObject({

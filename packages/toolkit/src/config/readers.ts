@@ -98,7 +98,7 @@ export function readSettings(given: string | undefined): Partial<Settings> {
   const pairs = splitList(given ?? '').map((each) => {
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/.exec(each) ?? []
     if (!Object.hasOwn(settingDefinitions, name)) {
-      return refuse('HEARSAY_SET', 'settings such as probeIntervalMs=500', each)
+      return refuse('HEARSAY_SET', 'settings such as probeIntervalMs=2000', each)
     }
     return [name, value === 'true' || (value === 'false' ? false : Number(value))]
   })

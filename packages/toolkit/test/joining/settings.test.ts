@@ -164,7 +164,7 @@ describe('environment variables', () => {
     ['HEARSAY_LINK_PORT', 'x', '0 to 65535'],
     ['HEARSAY_MINIMUM', '0', 'at least 1'],
     ['HEARSAY_INSECURE', 'maybe', 'true or false'],
-    ['HEARSAY_SET', 'probeMs=1', 'such as probeIntervalMs=500'],
+    ['HEARSAY_SET', 'probeMs=1', 'such as probeIntervalMs=2000'],
   ])(
     'are rejected if their value is invalid, and the error names the valid values: %s=%s',
     (variable, value, text) => {

@@ -33,7 +33,7 @@ export const scenarioFlags = {
   }),
   set: collected(
     'NAME=VALUE',
-    'change one gossip setting, such as probeIntervalMs=500',
+    'change one gossip setting, such as probeIntervalMs=2000',
     readSettings,
   ),
   rules: single('R', "the protocol variant: hearsay's, Go's or plain SWIM", oneOf(ruleSets), {
