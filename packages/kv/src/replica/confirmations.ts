@@ -125,6 +125,9 @@ export class WriteConfirmations {
 
   confirmed(peer: ReplicaPeer, digests: readonly number[]): void {
     const { at, effects, peers, touch } = this.core
+    if (digests.some((digest) => this.open.has(digest))) peer.spareUntil = Number.NEGATIVE_INFINITY
+    // Writes that come one at a time gain little from batching, and would only spread later.
+    else if (this.hasDisk && digests.length > 1) peer.spareUntil = at.now + ROUND_MS
     for (const digest of digests) {
       const pending = this.open.get(digest)
       if (pending === undefined || hasConfirmed(pending, peer)) continue

@@ -87,6 +87,11 @@ export class ReplicaPeer {
   isPushing = false
   lastPushAt = Number.NEGATIVE_INFINITY
   /**
+   * Until this time, the peer gets our pushes in larger batches, because faster peers have provided
+   * the confirmations that our writes needed.
+   */
+  spareUntil = Number.NEGATIVE_INFINITY
+  /**
    * How many keys we have dropped because the peer's history showed that they were deleted long
    * ago.
    */

@@ -16,6 +16,11 @@ const PUSH_MS = 5
  * and so on. With fewer peers, a push waits only for the previous push to finish.
  */
 const PUSH_BATCH_SIZE = 8
+/**
+ * The interval for a peer whose confirmations are not needed (`spareUntil`). Each push costs that
+ * peer a sync of its disk. If the faster peers fail, a write waits this much longer for its `acks`.
+ */
+const SPARE_PUSH_MS = 10
 const FORGET_BATCH_SIZE = 1_000
 /**
  * How many push messages are sent to a member before we wait for their delivery. `drain` has no
@@ -94,7 +99,8 @@ export class Pushes {
     const { core } = this
     if (peer.isPushing || peer.pushed >= this.count) return
     const intervalMs = PUSH_MS * Math.floor(core.peers.pushTargets.length / PUSH_BATCH_SIZE)
-    const waitMs = intervalMs - (core.at.now - peer.lastPushAt)
+    const spareMs = core.at.now < peer.spareUntil ? SPARE_PUSH_MS : 0
+    const waitMs = Math.max(intervalMs, spareMs) - (core.at.now - peer.lastPushAt)
     if (waitMs <= 0) this.push(peer)
     else if (!this.isArmed) {
       this.isArmed = true
