@@ -2,7 +2,15 @@
 // processes. The last release gets models of the file system and of LevelDB. This checkout gets real
 // files and the real SQLite, behind wrappers that add the faults. Nothing in the product knows of it.
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { compileFunction } from 'node:vm'
@@ -86,7 +94,8 @@ async function load(checkout: string, mutations: readonly Mutation[] = []): Prom
     ['classic-level', 'export const ClassicLevel = VirtualLevel'],
   ])
   for (const [file, from, to] of [virtualTurns, ...mutations]) {
-    const path = join(checkout, 'packages/kv/src', file)
+    // The bundler follows symbolic links, and would not find a replacement under the link's path.
+    const path = realpathSync(join(checkout, 'packages/kv/src', file))
     const source = readFileSync(path, 'utf8')
     if (!source.includes(from)) throw new Error(`${file} no longer contains: ${from}`)
     modules.set(path, source.replace(from, to))
