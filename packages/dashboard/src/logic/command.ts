@@ -7,8 +7,9 @@ const defaultAgents = ['http://127.0.0.1:4001/', 'http://localhost:4001/']
  */
 export function commandAt(command: string, base: string): string {
   const url = new URL('.', base).href
-  const namesAgent = /^hearsay (agent|doctor|keys|kv) .*--http /.test(command)
-  if (!command.startsWith('hearsay ') || namesAgent || defaultAgents.includes(url)) return command
+  // The commands `agent` and `cluster` start agents, and do not call one.
+  const needsAgent = /^hearsay (?!agent |cluster |(doctor|keys|kv) .*--http )/.test(command)
+  if (!needsAgent || defaultAgents.includes(url)) return command
   const address = url.replace(/\/$/, '').replace(/^http:\/\/(?=[^/]+:\d+$)/, '')
   const quoted = /^[\w.:/-]+$/.test(address) ? address : `'${address.replaceAll("'", '%27')}'`
   // The flag must come before any `--`, because words after it are operands.

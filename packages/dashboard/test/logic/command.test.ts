@@ -18,10 +18,13 @@ describe('commandAt', () => {
     expect(commandAt('hearsay forget -- -b', 'http://a:1/')).toBe('hearsay forget --http a:1 -- -b')
   })
 
-  it.each(['hearsay doctor --http b:2', 'ssh b hearsay doctor', 'kill -CONT 7'])(
-    'leaves %s as it is',
-    (command) => {
-      expect(commandAt(command, 'http://a:1/')).toBe(command)
-    },
-  )
+  it.each([
+    'hearsay doctor --http b:2',
+    'ssh b hearsay doctor',
+    'kill -CONT 7',
+    'hearsay agent --name node-3 --http 127.0.0.1:4003',
+    'hearsay cluster --kv go-example',
+  ])('leaves %s as it is', (command) => {
+    expect(commandAt(command, 'http://a:1/')).toBe(command)
+  })
 })

@@ -19,7 +19,8 @@ export function withClientFlags(
   const agent = caFile === undefined ? http.replace(/^http:\/\/(?=[^/]+:\d+$)/, '') : http
   const trust = caFile === undefined ? '' : ` --ca-file ${shellQuote(caFile)}`
   const complete = (command: string): string => {
-    if (!command.startsWith('hearsay ')) return command
+    // The commands `agent` and `cluster` start agents, and do not call one.
+    if (!/^hearsay (?!agent |cluster )/.test(command)) return command
     const namesAgent = /^hearsay (doctor|keys|kv) .*--http /.test(command)
     const address = isNamed && !namesAgent ? ` --http ${shellQuote(agent)}` : ''
     const files = config.map((path) => ` --config ${shellQuote(path)}`).join('')
