@@ -52,6 +52,20 @@ export class Director {
     if (forMs !== undefined) this.world.after(this.time(forMs), end)
   }
 
+  /** Runs the action now and at each interval, until `forMs` has passed or the faults end. */
+  repeat({ everyMs, forMs }: { everyMs: number; forMs?: Time }, action: () => void): void {
+    let isOver = false
+    this.during(forMs, () => {
+      isOver = true
+    })
+    const again = (): void => {
+      if (isOver || this.isOver) return
+      action()
+      this.world.after(everyMs, again)
+    }
+    again()
+  }
+
   addFault(fault: LinkFault, forMs: Time | undefined, members: readonly SimulatedMember[]): void {
     const { faults } = this.world.network
     for (const member of members) member.isDisturbed = true

@@ -1,7 +1,7 @@
 import { Generator } from '@hearsay/virtual'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
-import type { Director, Perform } from './director.ts'
+import type { Perform } from './director.ts'
 import { ForgedMessages, spoil } from './forged-messages.ts'
 
 /**
@@ -18,10 +18,12 @@ export const performForge: Perform<'forge'> = (director, step) => {
   const members = director.choose(step.who)
   director.record(members, `send forged messages, one each ${step.everyMs} ms`)
   for (const member of members) {
-    const liar = new Liar(director, member)
+    const draws = new Generator(world.seed, 'forger', member.index)
+    const forged = new ForgedMessages(world, draws)
     member.isDisturbed = true
-    director.during(step.forMs, () => liar.stop())
-    liar.goOn(step.everyMs)
+    director.repeat(step, () => {
+      if (member.isLive && !member.isPaused) lie(world, member, draws, forged)
+    })
   }
   listen(world)
 }
@@ -36,50 +38,27 @@ function listen(world: World): void {
   }
 }
 
-class Liar {
-  private readonly director: Director
-  private readonly member: SimulatedMember
-  private readonly draws: Generator
-  private readonly forged: ForgedMessages
-  private isStopped = false
-
-  constructor(director: Director, member: SimulatedMember) {
-    this.director = director
-    this.member = member
-    this.draws = new Generator(director.world.seed, 'forger', member.index)
-    this.forged = new ForgedMessages(director.world, this.draws)
+function lie(
+  world: World,
+  member: SimulatedMember,
+  draws: Generator,
+  forged: ForgedMessages,
+): void {
+  const { members, recentPackets } = world
+  const to = draws.pick(members)
+  if (draws.chance(0.1)) {
+    world.streams.say(member, to.host, forged.state(member))
+    return
   }
-
-  stop(): void {
-    this.isStopped = true
-  }
-
-  goOn(everyMs: number): void {
-    const { director } = this
-    if (this.isStopped || director.isOver) return
-    if (this.member.isLive && !this.member.isPaused) this.lie()
-    director.world.after(everyMs, () => this.goOn(everyMs))
-  }
-
-  private lie(): void {
-    const { draws, member, forged } = this
-    const { world } = this.director
-    const { members, recentPackets } = world
-    const to = draws.pick(members)
-    if (draws.chance(0.1)) {
-      world.streams.say(member, to.host, forged.state(member))
-      return
-    }
-    const from = draws.chance(0.3) ? draws.pick(members) : member
-    const isNew = recentPackets.length === 0 || draws.chance(0.6)
-    if (isNew) world.send(from, forged.packet(member), to.host)
-    else {
-      const bytes = draws.pick(recentPackets)
-      world.send(
-        from,
-        draws.chance(0.3) ? bytes : spoil(bytes, draws.pick(recentPackets), draws),
-        to.host,
-      )
-    }
+  const from = draws.chance(0.3) ? draws.pick(members) : member
+  const isNew = recentPackets.length === 0 || draws.chance(0.6)
+  if (isNew) world.send(from, forged.packet(member), to.host)
+  else {
+    const bytes = draws.pick(recentPackets)
+    world.send(
+      from,
+      draws.chance(0.3) ? bytes : spoil(bytes, draws.pick(recentPackets), draws),
+      to.host,
+    )
   }
 }

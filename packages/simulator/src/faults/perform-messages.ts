@@ -88,15 +88,6 @@ export const performPublish: Perform<'publish'> = (director, step) => {
       if (isLive && !isPaused && !hasLeft) world.topicMembers.get(name)?.publish(step.bytes ?? 100)
     }
   }
-  let isOver = false
-  director.during(step.forMs, () => {
-    isOver = true
-  })
-  const again = (): void => {
-    if (isOver || director.isOver) return
-    publish()
-    world.after(step.everyMs, again)
-  }
-  again()
+  director.repeat(step, publish)
   director.afterRecovery.push(publish)
 }
