@@ -1,5 +1,6 @@
 import { freemem } from 'node:os'
 import { linkLimits } from '@hearsay/memberlist/links'
+import { capacityOf } from './runnable.ts'
 import type { Choice, Scenario, Step } from './scenario.ts'
 
 // Memory grows with the square of the number of members, since each one has a view of every other.
@@ -25,9 +26,9 @@ const TOPIC_BYTES_PER_PAIR = 400
 const BYTES_PER_LINK = 10e3
 
 /** The memory that one run needs, including members that join later. */
-export function estimatedBytes({ nodes, steps, checkers }: Scenario): number {
-  const joiners = steps.reduce((sum, step) => sum + (step.do === 'join' ? step.count : 0), 0)
-  const members = nodes + joiners
+export function estimatedBytes(scenario: Scenario): number {
+  const { steps, checkers } = scenario
+  const members = capacityOf(scenario)
   const isChecked = checkers === 'all' || checkers.length > 0
   const perPair = BYTES_PER_PAIR + (isChecked ? CHECKED_BYTES_PER_PAIR : 0)
   return (

@@ -25,3 +25,8 @@ export function checkRunnable(call: string, scenario: Partial<Scenario>): void {
     throw new MemberlistError('ERR_CONFIG', text, { data: { name } })
   }
 }
+
+/** The number of members that ever run in the scenario, including those that join later. */
+export function capacityOf({ nodes, steps }: Scenario): number {
+  return steps.reduce((sum, step) => sum + (step.do === 'join' ? step.count : 0), nodes)
+}

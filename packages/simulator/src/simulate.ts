@@ -7,7 +7,7 @@ import { Director } from './faults/director.ts'
 import { startAll } from './faults/lifecycle.ts'
 import { endFaults, perform } from './faults/perform.ts'
 import type { RunResult, SimulateOptions } from './run.ts'
-import { checkRunnable } from './runnable.ts'
+import { capacityOf, checkRunnable } from './runnable.ts'
 import { hasTopic, type Scenario } from './scenario.ts'
 import { writeAtRandom } from './world/random-writes.ts'
 import { TopicMember } from './world/topic-member.ts'
@@ -53,7 +53,7 @@ export function simulate(
 
 /** How long the members have to agree after the faults end (the liveness phase), in virtual ms. */
 export function livenessMsOf(scenario: Scenario): number {
-  const nodes = scenario.nodes + joinersOf(scenario)
+  const nodes = capacityOf(scenario)
   if (scenario.livenessMs !== undefined) return scenario.livenessMs
   const keyValueMs = scenario.keyValue === true ? KEY_VALUE_BOUND_MS : 0
   const topicMs = hasTopic(scenario) ? TOPIC_BOUND_MS : 0
@@ -82,7 +82,7 @@ export class Run {
     this.seed = seed
     this.options = options
     this.endMs = lengthMsOf(scenario)
-    const capacity = scenario.nodes + joinersOf(scenario)
+    const capacity = capacityOf(scenario)
     const observe = options.observe ?? undefined
     this.world = new World({ scenario, seed, capacity, lengthMs: this.endMs, observe })
     if (hasTopic(scenario)) this.world.startTopic = (member) => new TopicMember(this.world, member)
@@ -188,10 +188,4 @@ export class Run {
       faults,
     }
   }
-}
-
-function joinersOf({ steps }: Scenario): number {
-  let count = 0
-  for (const step of steps) if (step.do === 'join') count += step.count
-  return count
 }

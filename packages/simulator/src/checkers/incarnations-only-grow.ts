@@ -28,11 +28,7 @@ export function incarnationsOnlyGrow(world: Checked): Checker {
   const checkedVersions = new Map<SimulatedMember, number>()
 
   const check = (observer: SimulatedMember, member: KnownMember): void => {
-    let known = highest.get(observer)
-    if (known === undefined) {
-      known = new Map()
-      highest.set(observer, known)
-    }
+    const known = highest.getOrInsertComputed(observer, () => new Map())
     const { incarnation, record } = member
     const { host, port } = record
     const name = record.name.text

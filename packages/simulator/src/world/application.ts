@@ -1,5 +1,5 @@
 import type { Engine } from '@hearsay/memberlist/engine'
-import { EMPTY } from '@hearsay/memberlist/wire'
+import { asBuffer, EMPTY } from '@hearsay/memberlist/wire'
 
 /** The member on which a simulated application runs. */
 export interface Base {
@@ -66,24 +66,22 @@ export class MessageApplication {
   localState(): Uint8Array {
     if (this.seen.size === 0) return EMPTY
     const bytes = new Uint8Array(this.seen.size * 4)
+    const buffer = asBuffer(bytes)
     let at = 0
-    for (const id of this.seen) {
-      writeNumber(bytes, at, id)
-      at += 4
-    }
+    for (const id of this.seen) at = buffer.writeUInt32LE(id, at)
     return bytes
   }
 
   mergeRemoteState(bytes: Uint8Array): void {
     for (let at = 0; at + 4 <= bytes.length; at += 4) {
-      const message = this.world.userMessages[readNumber(bytes, at)]
+      const message = this.world.userMessages[asBuffer(bytes).readUInt32LE(at)]
       if (message !== undefined) this.broadcast(message)
     }
   }
 
   private takeBytes(bytes: Uint8Array): void {
     if (bytes.length < HEADER_BYTES || bytes[0] !== MESSAGE) return
-    const message = this.world.userMessages[readNumber(bytes, 1)]
+    const message = this.world.userMessages[asBuffer(bytes).readUInt32LE(1)]
     if (message !== undefined && bytes.length === message.bytes) this.broadcast(message)
   }
 
@@ -102,23 +100,12 @@ export class MessageApplication {
 export function bytesOf(message: UserMessage): Uint8Array {
   const bytes = new Uint8Array(message.bytes)
   bytes[0] = MESSAGE
-  writeNumber(bytes, 1, message.id)
+  asBuffer(bytes).writeUInt32LE(message.id, 1)
   for (let at = HEADER_BYTES; at < bytes.length; at++) bytes[at] = (message.id * 31 + at * 7) & 0xff
   return bytes
 }
 
 export const MIN_MESSAGE_BYTES = HEADER_BYTES
-
-function writeNumber(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value
-  bytes[at + 1] = value >>> 8
-  bytes[at + 2] = value >>> 16
-  bytes[at + 3] = value >>> 24
-}
-
-function readNumber(bytes: Uint8Array, at: number): number {
-  return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0
-}
 
 function nothing(): void {
   // The sender ignores the outcome of a broadcast. The checkers verify delivery at the receivers.

@@ -31,27 +31,13 @@ export type Mark =
   | { readonly kind: 'rule'; readonly at: number; readonly label: string }
 
 export function extentOf(marks: readonly Mark[], axis: 'x' | 'y'): number[] {
-  return marks.flatMap((mark) => (axis === 'x' ? valuesOnX(mark) : valuesOnY(mark)))
-}
-
-function valuesOnX(mark: Mark): number[] {
-  switch (mark.kind) {
-    case 'line':
-      return mark.points.map(([x]) => x)
-    case 'points':
-      return mark.points.flatMap(({ x, xLow = x, xHigh = x }) => [x, xLow, xHigh])
-    case 'rule':
-      return []
-  }
-}
-
-function valuesOnY(mark: Mark): number[] {
-  switch (mark.kind) {
-    case 'line':
-      return mark.points.map(([, y]) => y)
-    case 'points':
-      return mark.points.flatMap(({ y, yLow = y, yHigh = y }) => [y, yLow, yHigh])
-    case 'rule':
-      return [mark.at]
-  }
+  return marks.flatMap((mark) => {
+    if (mark.kind === 'rule') return axis === 'y' ? mark.at : []
+    if (mark.kind === 'line') return mark.points.map(([x, y]) => (axis === 'x' ? x : y))
+    return mark.points.flatMap((point) =>
+      [point[axis], point[`${axis}Low`], point[`${axis}High`]].filter(
+        (value) => value !== undefined,
+      ),
+    )
+  })
 }
