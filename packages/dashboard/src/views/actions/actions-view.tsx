@@ -1,7 +1,7 @@
 import type { ComponentType } from 'preact'
 import { t } from '../../i18n/index.ts'
+import { DialogButton } from '../../parts/dialog-button.tsx'
 import { localMember } from '../../state/members.ts'
-import { openDialog } from '../../state/open-dialog.ts'
 import { isReadToken } from '../../state/session.ts'
 import { GossipKeys } from './gossip-keys.tsx'
 import { JoinDialog, LeaveDialog, MetadataDialog } from './member-dialogs.tsx'
@@ -50,20 +50,14 @@ function Action({ title, text, Dialog, isDangerous = false }: ActionProps) {
     <section class="action">
       <h2>{title}</h2>
       <p>{text}</p>
-      {!isReadToken.value && (
-        <button
-          type="button"
-          class={isDangerous ? 'danger' : ''}
-          aria-haspopup="dialog"
-          // The dialogs begin with this member's name and metadata, and events can arrive sooner.
-          disabled={localMember.value === undefined}
-          onClick={() => {
-            openDialog.value = <Dialog />
-          }}
-        >
-          {title} …
-        </button>
-      )}
+      <DialogButton
+        opens={<Dialog />}
+        class={isDangerous ? 'danger' : ''}
+        // The dialogs begin with this member's name and metadata, and events can arrive sooner.
+        disabled={localMember.value === undefined}
+      >
+        {title} …
+      </DialogButton>
     </section>
   )
 }

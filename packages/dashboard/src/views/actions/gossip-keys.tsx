@@ -1,10 +1,9 @@
 import { t } from '../../i18n/index.ts'
+import { DialogButton } from '../../parts/dialog-button.tsx'
 import { Banner, Problem } from '../../parts/notice.tsx'
 import { withCode } from '../../parts/with-code.tsx'
 import { gossipKeys, outdatedSetting, pollGossipKeys } from '../../state/gossip-keys.ts'
-import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
-import { isReadToken } from '../../state/session.ts'
 import { KeyAddDialog, KeyChangeDialog } from './gossip-key-dialogs.tsx'
 
 /** Lists the gossip keys, and explains how to rotate them without disconnecting a member. */
@@ -31,17 +30,7 @@ export function GossipKeys() {
             <li>{t('rotateUse')}</li>
             <li>{t('rotateRemove')}</li>
           </ol>
-          {!isReadToken.value && (
-            <button
-              type="button"
-              aria-haspopup="dialog"
-              onClick={() => {
-                openDialog.value = <KeyAddDialog />
-              }}
-            >
-              {t('keyAdd')} …
-            </button>
-          )}
+          <DialogButton opens={<KeyAddDialog />}>{t('keyAdd')} …</DialogButton>
         </>
       )}
     </section>
@@ -56,27 +45,21 @@ function KeyList() {
           <span class="code">{id}</span>
           <span class="hint">{t('keyBits', { bits: bytes * 8 })}</span>
           {primary && <span class="tag">{t('keyPrimary')}</span>}
-          {!primary && !isReadToken.value && (
+          {!primary && (
             <>
-              <button
-                type="button"
+              <DialogButton
+                opens={<KeyChangeDialog change="use" id={id} />}
                 aria-label={`${t('keyUse')}: ${id}`}
-                onClick={() => {
-                  openDialog.value = <KeyChangeDialog change="use" id={id} />
-                }}
               >
                 {t('keyUse')} …
-              </button>
-              <button
-                type="button"
+              </DialogButton>
+              <DialogButton
+                opens={<KeyChangeDialog change="remove" id={id} />}
                 class="danger"
                 aria-label={`${t('keyRemove')}: ${id}`}
-                onClick={() => {
-                  openDialog.value = <KeyChangeDialog change="remove" id={id} />
-                }}
               >
                 {t('keyRemove')} …
-              </button>
+              </DialogButton>
             </>
           )}
         </li>

@@ -5,13 +5,12 @@ import { t } from '../../i18n/index.ts'
 import { formatBytes } from '../../logic/format.ts'
 import { Age } from '../../parts/age.tsx'
 import { DetailsPane } from '../../parts/details-pane.tsx'
+import { DialogButton } from '../../parts/dialog-button.tsx'
 import { Fact } from '../../parts/fact.tsx'
 import { Loading, Problem } from '../../parts/notice.tsx'
 import { isReadOnly, keyApi } from '../../state/keys.ts'
-import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
 import { look } from '../../state/route.ts'
-import { isReadToken } from '../../state/session.ts'
 import { spreads } from '../../state/spread.ts'
 import { DeleteDialog } from './delete-dialog.tsx'
 import { Expiry } from './expiry.tsx'
@@ -34,18 +33,13 @@ export function KeyDetails({ name }: { readonly name: string }) {
             <HeldBy spread={spreads.value.get(stored.version)} />
           </section>
           <Facts value={stored} />
-          {!isReadToken.value && (
-            <button
-              type="button"
-              class="danger"
-              disabled={isReadOnly.value}
-              onClick={() => {
-                openDialog.value = <DeleteDialog name={name} value={stored} />
-              }}
-            >
-              {t('keyDelete')}
-            </button>
-          )}
+          <DialogButton
+            opens={<DeleteDialog name={name} value={stored} />}
+            class="danger"
+            disabled={isReadOnly.value}
+          >
+            {t('keyDelete')}
+          </DialogButton>
         </>
       )}
     </DetailsPane>

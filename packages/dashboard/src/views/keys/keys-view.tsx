@@ -1,5 +1,6 @@
 import { ApiProblem } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
+import { DialogButton } from '../../parts/dialog-button.tsx'
 import { Banner, Empty, Loading, Problem } from '../../parts/notice.tsx'
 import { SearchField } from '../../parts/search-field.tsx'
 import { withCode } from '../../parts/with-code.tsx'
@@ -21,10 +22,8 @@ import {
   prefix,
   showsRecords,
 } from '../../state/keys.ts'
-import { openDialog } from '../../state/open-dialog.ts'
 import { usePolling } from '../../state/polling.ts'
 import { detail, look } from '../../state/route.ts'
-import { isReadToken } from '../../state/session.ts'
 import { KeyDetails } from './key-details.tsx'
 import { KeyDialog } from './key-dialog.tsx'
 import { KeyTable } from './key-table.tsx'
@@ -78,18 +77,9 @@ function Panes({ listProblem }: { readonly listProblem: unknown }) {
               count: entries.value?.length ?? 0,
             })}
           </p>
-          {!isReadToken.value && (
-            <button
-              type="button"
-              class="primary"
-              disabled={isReadOnly.value}
-              onClick={() => {
-                openDialog.value = <KeyDialog />
-              }}
-            >
-              {t('keyNew')}
-            </button>
-          )}
+          <DialogButton opens={<KeyDialog />} class="primary" disabled={isReadOnly.value}>
+            {t('keyNew')}
+          </DialogButton>
         </div>
         {listProblem !== undefined && <Problem error={listProblem} />}
         <List />
