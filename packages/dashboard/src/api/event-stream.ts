@@ -32,18 +32,11 @@ export type StreamState =
   | { readonly phase: 'refused'; readonly problem: ApiProblem }
   | { readonly phase: 'stopped' }
 
-export interface StreamClock {
-  now(): number
-  after(ms: number, run: () => void): () => void
-}
-
 export interface EventStreamOptions {
   /** Opens the stream. Rejects with an ApiProblem. */
   readonly open: (headers: Record<string, string>, signal: AbortSignal) => Promise<Response>
   readonly onMessage: (data: string) => void
   readonly onState: (state: StreamState) => void
-  readonly clock: StreamClock
-  readonly random: () => number
 }
 
 /**
@@ -57,7 +50,7 @@ export class EventStream {
   private lastId: string | undefined
   private attempt = 0
   private connection: AbortController | undefined
-  private cancelTimer = () => {}
+  private timer: ReturnType<typeof setTimeout> | undefined
 
   constructor(options: EventStreamOptions) {
     this.options = options
@@ -86,8 +79,7 @@ export class EventStream {
   }
 
   private end(): void {
-    this.cancelTimer()
-    this.cancelTimer = () => {}
+    clearTimeout(this.timer)
     this.connection?.abort()
     this.connection = undefined
   }
@@ -148,10 +140,10 @@ export class EventStream {
   }
 
   private watchSilence(): void {
-    this.cancelTimer()
-    this.cancelTimer = this.options.clock.after(SILENCE_MS, () => {
+    clearTimeout(this.timer)
+    this.timer = setTimeout(() => {
       this.lost(problemOfError(new DOMException('The stream fell silent.', 'TimeoutError')))
-    })
+    }, SILENCE_MS)
   }
 
   private failed(problem: ApiProblem): void {
@@ -162,9 +154,8 @@ export class EventStream {
   }
 
   private wait(problem: ApiProblem): void {
-    const { clock, onState, random } = this.options
-    const waitMs = backoffMs(this.attempt++, this.retryMs, random())
-    this.cancelTimer = clock.after(waitMs, () => this.start())
-    onState({ phase: 'waiting', problem, retryAt: clock.now() + waitMs })
+    const waitMs = backoffMs(this.attempt++, this.retryMs, Math.random())
+    this.timer = setTimeout(() => this.start(), waitMs)
+    this.options.onState({ phase: 'waiting', problem, retryAt: Date.now() + waitMs })
   }
 }

@@ -1,5 +1,4 @@
 import { type ReadonlySignal, signal } from '@preact/signals'
-import type { StreamClock } from '../api/event-stream.ts'
 
 /** Returns the current time as a signal, which ticks only while a component uses it. */
 function ticking(everyMs: number): ReadonlySignal<number> {
@@ -27,11 +26,3 @@ export const nowTenths = ticking(100)
  * 1.5 s counts as 0. Updated whenever we read the full member list.
  */
 export const clockAhead = signal(0)
-
-export const browserClock: StreamClock = {
-  now: () => Date.now(),
-  after: (ms, run) => {
-    const timer = setTimeout(run, ms)
-    return () => clearTimeout(timer)
-  },
-}

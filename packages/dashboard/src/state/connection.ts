@@ -4,7 +4,7 @@ import { ApiProblem, problemOfError } from '../api/problem.ts'
 import type { AgentEvent, Member } from '../api/types.ts'
 import type { ListedEvent } from '../logic/event-filter.ts'
 import { announceEvents } from './announcements.ts'
-import { browserClock, clockAhead, nowSeconds } from './clock.ts'
+import { clockAhead, nowSeconds } from './clock.ts'
 import { addEvents, listed } from './events.ts'
 import { pollHistory } from './history.ts'
 import { pollMatrix } from './matrix.ts'
@@ -43,8 +43,6 @@ let waitingEvents: ListedEvent[] = []
 let flushTimer: ReturnType<typeof setTimeout> | undefined
 
 const events = new EventStream({
-  clock: browserClock,
-  random: Math.random,
   // The first time, ask for all events that the agent keeps.
   open: (headers, signal) => client.call('v1/events?after=0', { headers, signal }),
   onMessage: (data) => {

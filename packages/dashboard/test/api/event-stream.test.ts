@@ -1,44 +1,35 @@
-import { describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { EventStream, type StreamState } from '../../src/api/event-stream.ts'
 import { ApiProblem } from '../../src/api/problem.ts'
 
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
+  const random = vi.spyOn(Math, 'random').mockReturnValue(0.5)
+  return () => {
+    random.mockRestore()
+    vi.useRealTimers()
+  }
+})
+
 /** A clock that the test moves. */
-class FakeClock {
-  private time = 0
-  private timers = new Map<object, { at: number; run: () => void }>()
-
-  now = (): number => this.time
-
-  after = (ms: number, run: () => void): (() => void) => {
-    const timer = {}
-    this.timers.set(timer, { at: this.time + ms, run })
-    return () => this.timers.delete(timer)
-  }
-
+const clock = {
+  now: () => Date.now(),
   async advance(ms: number): Promise<void> {
-    this.time += ms
-    for (const [timer, { at, run }] of [...this.timers]) {
-      if (at > this.time) continue
-      this.timers.delete(timer)
-      run()
-    }
+    vi.advanceTimersByTime(ms)
     await settled()
-  }
+  },
 }
 
 /** What waits on promises alone is done by then. */
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve))
 
 function setUp() {
-  const clock = new FakeClock()
   const states: StreamState[] = []
   const data: string[] = []
   const asked: Record<string, string>[] = []
   const connections: ReadableStreamDefaultController<Uint8Array>[] = []
   const state: { refusal: ApiProblem | undefined } = { refusal: undefined }
   const stream = new EventStream({
-    clock,
-    random: () => 0.5,
     open: async (headers) => {
       asked.push(headers)
       if (state.refusal !== undefined) throw state.refusal
