@@ -163,7 +163,6 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
  * agent's English sentence.
  */
 export const chineseSteps: Readonly<Record<string, string>> = {
-  'Stop writing, and save the keys of an old agent.': '停止写入，并从旧节点导出键值。',
   'Check whether the lock is still held, and how many calls are waiting.':
     '查看锁是否仍被持有，以及有多少调用在等待。',
   "Read the holder's log. Its code may be waiting for a reply that never comes.":
@@ -198,9 +197,6 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'In a checkout, start the demo like this instead.': '在源码仓库里，请改用这条命令启动演示集群。',
   'Otherwise restart every agent with --kv go-example. Its store starts empty, so save the keys first.':
     '否则请加上 --kv go-example 重启所有 Agent。重启后存储是空的，请先导出键值。',
-  'Load them into a new agent.': '将键值导入新节点。',
-  'Upgrade all remaining agents. The new ones are ready when the last old one is gone.':
-    '升级其余所有节点。最后一个旧节点退出后，新节点即就绪。',
   'Find out why it exited: read the last lines of its log.': '看日志的最后几行，找出它退出的原因。',
   'Start it again.': '重新启动它。',
   'If it will not return, dismiss it.': '如果已永久下线，请移除它。',
@@ -231,7 +227,6 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Stop those processes, or run fewer agents on that machine.':
     '停掉它，或在那台机器上少运行一些 Agent。',
   'Check for packet loss on the way to it.': '网络是否丢包？',
-  'Does its process keep restarting?': '进程是否反复重启？',
   'Watch its state changes as they happen. Press Ctrl-C to stop.':
     '持续观察它的上下线。按 Ctrl-C 结束。',
   'Stop one of the two processes, or restart it with a different --name.':

@@ -21,11 +21,8 @@ export function mergeHistory(known: History | undefined, more: History): History
       ...fresh.map((index) => more.columns[name]?.[index] ?? null),
     ]
   }
-  const time = [
-    ...kept.map((index) => known.columns.time[index] ?? 0),
-    ...fresh.map((index) => more.columns.time[index] ?? 0),
-  ]
-  return { intervalMs: more.intervalMs, columns: { ...columns, time } }
+  // Every row has a time, so that column has no gaps.
+  return { intervalMs: more.intervalMs, columns: columns as History['columns'] }
 }
 
 function indexes(times: readonly number[], fits: (time: number) => boolean): number[] {

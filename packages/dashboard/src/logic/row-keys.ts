@@ -7,20 +7,13 @@ export function rowAfterKey(
   page: number,
   count: number,
 ): number | undefined {
-  switch (key) {
-    case 'ArrowDown':
-      return at + 1
-    case 'ArrowUp':
-      return at - 1
-    case 'PageDown':
-      return at + page
-    case 'PageUp':
-      return at - page
-    case 'Home':
-      return 0
-    case 'End':
-      return count - 1
-    default:
-      return undefined
+  const rows: Readonly<Record<string, number | undefined>> = {
+    ArrowDown: at + 1,
+    ArrowUp: at - 1,
+    PageDown: at + page,
+    PageUp: at - page,
+    Home: 0,
+    End: count - 1,
   }
+  return rows[key]
 }

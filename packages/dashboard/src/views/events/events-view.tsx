@@ -47,7 +47,7 @@ export function EventsView() {
               value: kind,
               content: (
                 <>
-                  {eventText(kind)} <span class="number">{count}</span>
+                  {eventText(kind)} <span>{count}</span>
                 </>
               ),
             }))}

@@ -1,4 +1,3 @@
-import { t } from '../../i18n/index.ts'
 import { verdictWords } from '../../i18n/verdicts.ts'
 import { Original } from '../../parts/notice.tsx'
 import { withCode } from '../../parts/with-code.tsx'
@@ -24,9 +23,7 @@ export function MemberVerdicts({ name }: { readonly name: string }) {
             </p>
             <Original text={original} />
             {/* Hide the advice if several members are affected: it may name another one. */}
-            {verdict.members.length === 1 && steps.length > 0 && (
-              <Steps title={t('whatToDo')} steps={steps} />
-            )}
+            {verdict.members.length === 1 && steps.length > 0 && <Steps steps={steps} />}
           </section>
         )
       })}

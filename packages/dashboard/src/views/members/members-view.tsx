@@ -36,7 +36,7 @@ export function MembersView() {
               content: (
                 <>
                   <StateIcon state={state} />
-                  {t(state)} <span class="number">{stateCounts.value[state]}</span>
+                  {t(state)} <span>{stateCounts.value[state]}</span>
                 </>
               ),
             }))}

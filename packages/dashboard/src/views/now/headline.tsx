@@ -63,7 +63,7 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
     <Frame
       kind={notices.value.includes(verdict) ? 'doubted' : 'trouble'}
       title={linked(text, members)}
-      side={<Steps title={t('whatToDo')} steps={steps} />}
+      side={<Steps steps={steps} />}
     >
       {since !== undefined && (
         <p class="since">

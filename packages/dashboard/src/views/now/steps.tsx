@@ -10,16 +10,11 @@ import { matrix } from '../../state/matrix.ts'
 import { health, store } from '../../state/stats.ts'
 import { failuresOfHour } from './hour.ts'
 
-interface StepsProps {
-  readonly title: string
-  readonly steps: Verdict['steps']
-}
-
 /** Lists the recommended steps for a problem, with commands that the user can copy. */
-export function Steps({ title, steps }: StepsProps) {
+export function Steps({ steps }: Pick<Verdict, 'steps'>) {
   return (
     <>
-      <h2>{title}</h2>
+      <h2>{t('whatToDo')}</h2>
       <ol>
         {steps.map(({ command, text }) => (
           <li key={text}>
