@@ -9,7 +9,7 @@ import { choice, collected, defaulted, repeated, single, toggle } from './flag.t
 import { readKey } from './key.ts'
 import { readPath } from './path.ts'
 import { Refusal } from './refusal.ts'
-import { profileNames, readSettings } from './settings.ts'
+import { profileNames, settingsFlag } from './settings.ts'
 
 export const agentFlags = {
   name: single('NAME', "this member's name, unique in the cluster", bounded('name', 255), {
@@ -71,11 +71,7 @@ export const agentFlags = {
     profileNames,
     'lan',
   ),
-  set: collected(
-    'NAME=VALUE',
-    'change one gossip setting, such as probeIntervalMs=2000',
-    readSettings,
-  ),
+  set: settingsFlag,
   meta: collected(
     'K=V',
     'metadata of this member that all members see: either KEY=VALUE pairs or one plain text',

@@ -10,6 +10,7 @@ import {
 } from '@hearsay/memberlist'
 import { resolveSettings } from '@hearsay/memberlist/internal'
 import { usageFailure } from '../failure.ts'
+import { collected } from './flag.ts'
 import { Refusal } from './refusal.ts'
 
 export const profiles = { lan, wan, local } as const
@@ -57,3 +58,9 @@ export function effectiveSettings(profile: ProfileName, single: Partial<Settings
 export function settingNames(): SettingName[] {
   return Object.keys(settingDefinitions) as SettingName[]
 }
+
+export const settingsFlag = collected(
+  'NAME=VALUE',
+  'change one gossip setting, such as probeIntervalMs=2000',
+  readSettings,
+)

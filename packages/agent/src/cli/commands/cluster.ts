@@ -1,6 +1,6 @@
 import { commonFlags } from '../../configuration/common-flags.ts'
-import { choice, collected, defaulted, wholeNumber } from '../../configuration/flag.ts'
-import { effectiveSettings, profileNames, readSettings } from '../../configuration/settings.ts'
+import { choice, defaulted, wholeNumber } from '../../configuration/flag.ts'
+import { effectiveSettings, profileNames, settingsFlag } from '../../configuration/settings.ts'
 import { launcherGone, openChoices, opensPage } from '../demo/browser.ts'
 import { runCluster } from '../demo/run.ts'
 import { command } from './command.ts'
@@ -21,11 +21,7 @@ const flags = {
     ['native', 'go-example'],
     'native',
   ),
-  set: collected(
-    'NAME=VALUE',
-    'change one gossip setting, such as probeIntervalMs=500',
-    readSettings,
-  ),
+  set: settingsFlag,
 }
 
 export const cluster = command({

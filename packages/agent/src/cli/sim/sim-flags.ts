@@ -4,7 +4,6 @@ import { namedScenarios, type Range, ruleSets } from '@hearsay/simulator'
 import { commonFlags } from '../../configuration/common-flags.ts'
 import { readDuration, withUnit } from '../../configuration/duration.ts'
 import {
-  collected,
   defaulted,
   oneOf,
   repeated,
@@ -14,7 +13,7 @@ import {
 } from '../../configuration/flag.ts'
 import { readPath } from '../../configuration/path.ts'
 import { Refusal } from '../../configuration/refusal.ts'
-import { profileNames, readSettings } from '../../configuration/settings.ts'
+import { profileNames, readSettings, settingsFlag } from '../../configuration/settings.ts'
 
 /** The `--scenario` value that generates a random scenario from each seed. */
 export const SWARM = 'swarm'
@@ -31,11 +30,7 @@ export const scenarioFlags = {
     choices: profileNames,
     defaultText: 'lan, unless the file sets it',
   }),
-  set: collected(
-    'NAME=VALUE',
-    'change one gossip setting, such as probeIntervalMs=2000',
-    readSettings,
-  ),
+  set: settingsFlag,
   rules: single('R', "the protocol variant: hearsay's, Go's or plain SWIM", oneOf(ruleSets), {
     choices: ruleSets,
     defaultText: 'ours, unless the file sets it',

@@ -78,25 +78,23 @@ export class SuccessorSearch {
    * and any others count as staying too.
    */
   async isLast(): Promise<boolean> {
-    const { peers, store } = this.parts
+    const { store } = this.parts
     if (store.stats().peers === 0) return true
     if (store.wire === 'go-example') return false
     // A member in `mayStay` has said that it will keep running, or has not replied. Do not ask it
     // again, because waiting for another timeout would delay the shutdown.
     if (this.holders().some(({ name }) => this.mayStay.has(name))) return false
-    const answers = this.holders()
-      .slice(0, MAX_MEMBERS)
-      .map(
-        async ({ name }) =>
-          [name, await peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)] as const,
-      )
+    const asked = this.holders().slice(0, MAX_MEMBERS)
+    const answers = asked.map(async ({ name }) => [name, await this.ask(name)] as const)
     const stays = new Map(await Promise.all(answers))
     return this.holders().every(({ name }) => stays.get(name) === false)
   }
 
+  private readonly ask = (name: string): Promise<unknown> =>
+    this.parts.peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)
+
   private readonly staying = async (names: readonly string[]): Promise<string[]> => {
-    const ask = (name: string) => this.parts.peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)
-    const answers = await Promise.all(names.slice(0, MAX_MEMBERS).map(ask))
+    const answers = await Promise.all(names.slice(0, MAX_MEMBERS).map(this.ask))
     return names.filter((name, index) => (answers[index] ?? !this.crashed.has(name)) !== false)
   }
 
@@ -107,7 +105,7 @@ export class SuccessorSearch {
   private async staysAny(holders: readonly Member[]): Promise<boolean> {
     const answers = holders.map(async ({ name }) => {
       this.mayStay.add(name)
-      const stays = await this.parts.peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)
+      const stays = await this.ask(name)
       if (stays === false) this.mayStay.delete(name)
       if (stays !== true) throw new Error(`${name} does not stay.`)
     })
