@@ -11,7 +11,6 @@ import { bytesFromHex, captureInputs, type InspectInput, textInputs } from '../i
 import { inspect as inspectBytes } from '../inspect/inspect.ts'
 import { channels } from '../inspect/inspection.ts'
 import { inspectionLines } from '../inspect/lines.ts'
-import { isCapture } from '../inspect/pcap-file.ts'
 import { command, type Invocation } from './command.ts'
 import { readAll } from './input.ts'
 
@@ -81,11 +80,9 @@ async function* inputsOf({
     const source = operand === '-' ? 'stdin' : operand
     const content =
       operand === '-' ? await readAll(stdin, MAX_INPUT_BYTES) : readInput(pathOperand(operand))
-    if (isCapture(content)) {
-      const { inputs, notes } = captureInputs(content, source, defaults, onlyPort)
-      for (const note of notes) output.narrate(note)
-      yield* inputs
-    } else yield* textInputs(decodeText(content, source), source, defaults)
+    const capture = captureInputs(content, source, defaults, onlyPort)
+    for (const note of capture?.notes ?? []) output.narrate(note)
+    yield* capture?.inputs ?? textInputs(decodeText(content, source), source, defaults)
   }
 }
 

@@ -89,16 +89,16 @@ function keyOf(text: string, where: string): Uint8Array {
 
 /**
  * Extracts the inputs from a pcap or pcapng file. `notes` reports skipped frames and a truncated
- * file.
+ * file. Returns undefined if the content is no capture.
  */
 export function captureInputs(
   content: Uint8Array,
   source: string,
   defaults: InspectDefaults,
   ports: readonly number[],
-): { inputs: InspectInput[]; notes: string[] } {
+): { inputs: InspectInput[]; notes: string[] } | undefined {
   const reading = readCapture(content, ports.length === 0 ? {} : { ports })
-  if (reading === undefined) throw usageFailure(`${source} is a capture file of an unknown kind.`)
+  if (reading === undefined) return undefined
   const { inputs, skipped, truncated } = reading
   const frames = Object.entries(skipped).filter(([, count]) => count > 0)
   return {

@@ -27,8 +27,7 @@ export function peelCompression(
   end: number,
   maxBytes: number,
 ): Uint8Array {
-  const reader = new wire.Reader()
-  reader.reset(bytes, start, end)
+  const reader = wire.readerOf({ bytes, start, end })
   const view = read(reader, new wire.CompressView(), wire.decodeCompress)
   const { algorithm, buffer } = view
   const content = wire.decompress(view, maxBytes)

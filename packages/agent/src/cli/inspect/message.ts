@@ -21,7 +21,6 @@ export function hexOf(bytes: Uint8Array, start: number, end: number): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString('hex')
 }
 
-const text = ({ bytes, start, end }: wire.Span): string => wire.textFromBytes(bytes, start, end)
 const hex = ({ bytes, start, end }: wire.Span): string => hexOf(bytes, start, end)
 const numbers = (span: wire.Span): number[] => [...span.view()]
 
@@ -34,7 +33,7 @@ function source(view: wire.PingView) {
   return {
     SourceAddr: address(view.sourceAddress),
     SourcePort: view.sourcePort,
-    SourceNode: text(view.sourceNode),
+    SourceNode: wire.spanText(view.sourceNode),
   }
 }
 
@@ -50,7 +49,7 @@ export function inspectStruct(reader: wire.Reader, type: number) {
       return {
         type: 'ping' as const,
         SeqNo: view.sequence,
-        Node: text(view.node),
+        Node: wire.spanText(view.node),
         ...source(view),
       }
     }
@@ -61,7 +60,7 @@ export function inspectStruct(reader: wire.Reader, type: number) {
         SeqNo: view.sequence,
         Target: address(view.target),
         Port: view.port,
-        Node: text(view.node),
+        Node: wire.spanText(view.node),
         Nack: view.nack,
         ...source(view),
       }
@@ -76,7 +75,7 @@ export function inspectStruct(reader: wire.Reader, type: number) {
     }
     case wire.ERR: {
       const view = read(reader, new wire.ErrView(), wire.decodeErr)
-      return { type: 'err' as const, Error: text(view.message) }
+      return { type: 'err' as const, Error: wire.spanText(view.message) }
     }
     case wire.SUSPECT:
     case wire.DEAD: {
@@ -84,8 +83,8 @@ export function inspectStruct(reader: wire.Reader, type: number) {
       return {
         type: type === wire.DEAD ? ('dead' as const) : ('suspect' as const),
         Incarnation: view.incarnation,
-        Node: text(view.node),
-        From: text(view.from),
+        Node: wire.spanText(view.node),
+        From: wire.spanText(view.from),
       }
     }
     case wire.ALIVE: {
@@ -93,7 +92,7 @@ export function inspectStruct(reader: wire.Reader, type: number) {
       return {
         type: 'alive' as const,
         Incarnation: view.incarnation,
-        Node: text(view.node),
+        Node: wire.spanText(view.node),
         Addr: address(view.address),
         Port: view.port,
         Meta: hex(view.meta),
@@ -130,7 +129,7 @@ function inspectPushPull(reader: wire.Reader) {
 function inspectNode(reader: wire.Reader) {
   const view = read(reader, new wire.AliveView(), wire.decodeAlive)
   return {
-    Name: text(view.node),
+    Name: wire.spanText(view.node),
     Addr: address(view.address),
     Port: view.port,
     Meta: hex(view.meta),

@@ -58,9 +58,7 @@ function inspectMessage(bytes: Uint8Array, start: number, end: number): Inspecte
   if (type === wire.USER) return { type: 'user', payload: hexOf(bytes, start + 1, end) }
   // Error and push/pull messages are valid only on streams.
   if (type === wire.ERR || type === wire.PUSH_PULL) throw new Undecodable('unknown-type', start)
-  const reader = new wire.Reader()
-  reader.reset(bytes, start + 1, end)
-  return inspectStruct(reader, type)
+  return inspectStruct(wire.readerOf({ bytes, start: start + 1, end }), type)
 }
 
 /**
@@ -88,9 +86,7 @@ function peelChecksum({ layers }: Context, { bytes, position }: Position): Posit
     return { bytes, position }
   }
   const start = position + wire.CHECKSUM_LENGTH
-  const high = (bytes[position + 1] << 8) | bytes[position + 2]
-  const expected = high * 0x10000 + ((bytes[position + 3] << 8) | bytes[position + 4])
-  const ok = wire.crc32(bytes, start) === expected
+  const ok = wire.crc32(bytes, start) === wire.asBuffer(bytes).readUInt32BE(position + 1)
   layers.push({ type: 'crc', ok })
   if (!ok) throw new Undecodable('checksum', position)
   return { bytes, position: start }

@@ -52,8 +52,7 @@ function inspectPlain(context: Context, bytes: Uint8Array, position: number): In
  */
 function inspectContent(bytes: Uint8Array, position: number): InspectedMessage {
   const type = bytes[position]
-  const reader = new wire.Reader()
-  reader.reset(bytes, position + 1)
+  const reader = wire.readerOf({ bytes, start: position + 1, end: bytes.length })
   switch (type) {
     case wire.USER: {
       const { length } = read(reader, new wire.UserStreamHeaderView(), wire.decodeUserStreamHeader)
