@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { CONNECTIONS, keyOf } from './store/calls.ts'
 import { type Counter, etcdCounter, hearsayCounter } from './store/counters.ts'
 import { type Server, startEtcd, startHearsay } from './store/servers.ts'
-import { dataFolder, installPrograms } from './store/setup.ts'
+import { dataFolder } from './store/setup.ts'
 import { cpuSeconds } from './support/peers.mjs'
 import { Report, ratio, readFlags, whole } from './support/report.mjs'
 import { inTurns } from './support/turns.ts'
@@ -61,7 +61,6 @@ async function checkCount({ name, clients, writes }: Load): Promise<void> {
   if (sum !== writes) throw new Error(`${name} counts ${sum} of ${writes} additions.`)
 }
 
-await installPrograms(['etcd'])
 const report = new Report(TITLE, flags, {
   'separate keys': `${CONNECTIONS} clients at one member, which for etcd is the leader; each adds to its own number, with the version from its last answer`,
   'one key': `${BUSY_CLIENTS} clients, two at each member; after a refusal, a client reads the key and retries. etcd's transaction includes that read`,

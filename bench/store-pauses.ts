@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { defaultKvSettings } from '../packages/kv/src/settings.ts'
 import { type Call, CONNECTIONS, calls, keyOf, send, sendAll } from './store/calls.ts'
 import { type Server, startEtcd, startHearsay } from './store/servers.ts'
-import { dataFolder, installPrograms } from './store/setup.ts'
+import { dataFolder } from './store/setup.ts'
 import { percentile, progress, Report, readFlags, whole } from './support/report.mjs'
 
 const TITLE = 'The key/value store’s slowest writes'
@@ -100,7 +100,6 @@ async function measure(
   return [name, ...figures.map(whole)]
 }
 
-await installPrograms(['etcd'])
 const folder = dataFolder()
 const report = new Report(TITLE, flags, {
   setup: `one member that syncs every write, with ${whole(keyCount)} values of ${flags.valueKiB} KiB, which fill 90 % of the default limit of ${defaultKvSettings.maxBytes / MIB} MiB`,

@@ -3,7 +3,7 @@
 import { CONNECTIONS, calls } from './store/calls.ts'
 import { answersPer, type Load, runTurn } from './store/load.ts'
 import { startEtcd, startGoExample, startHearsay } from './store/servers.ts'
-import { dataFolder, fill, installPrograms } from './store/setup.ts'
+import { dataFolder, fill, installWrk } from './store/setup.ts'
 import { Report, ratio, readFlags, whole } from './support/report.mjs'
 import { inTurns } from './support/turns.ts'
 
@@ -50,7 +50,7 @@ async function measure(step: string): Promise<Record<'reads' | 'durable' | 'cold
 
 const leadOf = ({ ours, theirs }: Rates): number => ours / theirs
 
-await installPrograms()
+await installWrk()
 const report = new Report(TITLE, flags, {
   runs: `${flags.runs}, each with new processes, ${flags.warmup} s to warm up each load, and ${flags.turns} turns of 1 s. The rates are those of the run with the median ratio`,
 })

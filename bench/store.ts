@@ -4,7 +4,7 @@
 import { CONNECTIONS, calls, VALUE } from './store/calls.ts'
 import { answersPer, type Load, runTurn, type Turn } from './store/load.ts'
 import { startBare, startEtcd, startGoExample, startHearsay } from './store/servers.ts'
-import { dataFolder, fill, installPrograms } from './store/setup.ts'
+import { dataFolder, fill, installWrk } from './store/setup.ts'
 import { BURST, shareOfBurst, spreadMs } from './store/spread.ts'
 import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
 import { inTurns } from './support/turns.ts'
@@ -37,7 +37,7 @@ const ms = (value: number): string => (Number.isFinite(value) ? value.toFixed(2)
 const latency = (turns: readonly Turn[], name: 'medianMs' | 'p99Ms'): string =>
   ms(median(turns.map((turn) => turn[name])))
 
-await installPrograms()
+await installWrk()
 const folder = dataFolder()
 
 const report = new Report(TITLE, flags, {

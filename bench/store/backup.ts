@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { freePort } from '../support/peers.mjs'
+import { buildPeer, freePort } from '../support/peers.mjs'
 import { median, progress, whole } from '../support/report.mjs'
 import { type Call, calls, hasValue, keyOf, send, VALUE } from './calls.ts'
 import {
@@ -47,6 +47,7 @@ const hearsay: Contender = {
   },
 }
 
+const [server, etcdctl, etcdutl] = (['etcd', 'etcdctl', 'etcdutl'] as const).map(buildPeer)
 const peer = url(await freePort())
 const cluster = ['--initial-advertise-peer-urls', peer, '--initial-cluster', `default=${peer}`]
 const etcd: Contender = {
@@ -55,13 +56,13 @@ const etcd: Contender = {
   fill: (keys) =>
     post('/v3/kv/txn', { success: keys.map((key) => ({ requestPut: { key, value: base64 } })) }),
   start: (directory, port) =>
-    start('etcd', [
+    start(server, [
       ...['--data-dir', directory, '--max-txn-ops', `${BATCH_KEYS}`, '--listen-peer-urls', peer],
       ...['--listen-client-urls', url(port), '--advertise-client-urls', url(port), ...cluster],
     ]),
-  backUp: ({ port }, file) => run('etcdctl', '--endpoints', url(port), 'snapshot', 'save', file),
+  backUp: ({ port }, file) => run(etcdctl, '--endpoints', url(port), 'snapshot', 'save', file),
   restore: async (file, directory) => {
-    await run('etcdctl', 'snapshot', 'restore', file, '--data-dir', directory, ...cluster)
+    await run(etcdutl, 'snapshot', 'restore', file, '--data-dir', directory, ...cluster)
     // Like an import, it ends with a server that has the keys.
     return await stop(await started(etcd, directory))
   },

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startAgents } from '../support/agents.mjs'
-import { freePort } from '../support/peers.mjs'
+import { buildPeer, freePort } from '../support/peers.mjs'
 import { type Call, calls, send, VALUE } from './calls.ts'
 
 export interface Server {
@@ -64,8 +64,9 @@ export async function startEtcd(folder: string, count = MEMBERS): Promise<Store>
   for (let number = 1; number <= count; number++) {
     members.push({ name: `etcd-${number}`, port: await freePort(), peer: url(await freePort()) })
   }
+  const program = buildPeer('etcd')
   const children = members.map(({ name, port, peer }) =>
-    start('etcd', [
+    start(program, [
       ...['--name', name, '--data-dir', join(folder, name)],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
       ...['--listen-client-urls', url(port), '--advertise-client-urls', url(port)],

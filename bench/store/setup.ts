@@ -8,13 +8,11 @@ import { at, type Store } from './servers.ts'
 process.setMaxListeners(0)
 process.once('SIGINT', () => process.exit(130))
 
-export async function installPrograms(programs = ['wrk', 'etcd', 'etcdctl']): Promise<void> {
-  const installed = await install(...programs)
+export async function installWrk(): Promise<void> {
+  const installed = await install('wrk')
   if (installed !== undefined) console.log(installed)
-  for (const program of programs) {
-    const lacking = missing(program)
-    if (lacking !== false) throw new Error(lacking)
-  }
+  const lacking = missing('wrk')
+  if (lacking !== false) throw new Error(lacking)
 }
 
 /** Not in the temporary folder, which may be in memory, where a sync costs nothing. */

@@ -1,12 +1,18 @@
-// What we are measured against: clients from npm, Redis from Debian, and NATS built with Go.
+// What we are measured against: clients from npm, Redis from conda-forge, NATS and etcd from source.
 import { execFileSync, spawn } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { find, install } from '../../scripts/testing/debian.mjs'
 import { freePort } from '../../scripts/testing/free-port.mjs'
 
-const NATS = 'github.com/nats-io/nats-server/v2@v2.15.3'
+const REDIS = 'redis-server=8.8.0'
+/** bench/peers/go.mod has their versions. */
+const GO_PACKAGES = {
+  'nats-server': 'github.com/nats-io/nats-server/v2',
+  etcd: 'go.etcd.io/etcd/server/v3',
+  etcdctl: 'go.etcd.io/etcd/etcdctl/v3',
+  etcdutl: 'go.etcd.io/etcd/etcdutl/v3',
+}
 const root = join(import.meta.dirname, '../..')
 const folder = join(root, '.cache/bench/peers')
 
@@ -25,12 +31,13 @@ export function installPeers() {
 }
 
 export async function startRedis(withTls = false) {
-  const told = await install('redis-server')
-  if (told !== undefined) console.log(told)
+  // The measured processes import this file too, and must not load the harness.
+  const { installConda } = await import('../../test/support/install.ts')
+  const program = join(await installConda('bench-redis', REDIS), 'redis-server')
   const fixture = (name) =>
     join(root, `packages/memberlist/test/links/fixtures/trusted-${name}.pem`)
   const files = ['--tls-cert-file', fixture('certificate'), '--tls-key-file', fixture('key')]
-  return startServer(find('redis-server'), [
+  return startServer(program, [
     ...['--bind', '127.0.0.1', '--save', '', '--dir', folder],
     ...['--client-output-buffer-limit', 'pubsub 0 0 0'],
     ...(withTls ? [...files, '--tls-auth-clients', 'no', '--port', '0', '--tls-port'] : ['--port']),
@@ -38,10 +45,15 @@ export async function startRedis(withTls = false) {
 }
 
 export function startNats() {
-  const path = join(folder, 'nats-server')
-  const env = { ...process.env, GOBIN: folder }
-  if (!existsSync(path)) execFileSync('go', ['install', NATS], { env, stdio: 'inherit' })
-  return startServer(path, ['--addr', '127.0.0.1', '--port'])
+  return startServer(buildPeer('nats-server'), ['--addr', '127.0.0.1', '--port'])
+}
+
+/** Returns the program's path. Go rebuilds a program only if its version has changed. */
+export function buildPeer(name) {
+  const path = join(folder, name)
+  const build = ['build', '-o', path, GO_PACKAGES[name]]
+  execFileSync('go', build, { cwd: join(root, 'bench/peers'), stdio: 'inherit' })
+  return path
 }
 
 /** The last of the flags takes the port. */

@@ -15,8 +15,6 @@ const PACKAGES = {
   curl: 'curl',
   docker: 'docker.io',
   dockerd: 'docker.io',
-  etcd: 'etcd-server',
-  etcdctl: 'etcd-client',
   gcc: 'build-essential',
   haproxy: 'haproxy',
   'host-local': 'containernetworking-plugins',
