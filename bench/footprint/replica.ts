@@ -1,7 +1,6 @@
 // A replica that serves HTTP, joins or connects, and subscribes. It imports nothing of the
 // benchmark, and runs without the TypeScript loader, since both would count as its footprint.
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import type * as Hearsay from '../../packages/toolkit/src/index.ts'
 
 export interface Plan {
@@ -29,6 +28,8 @@ interface Clients {
   }
 }
 
+// An `import` reads every export of the module, and so loads Node's WebSocket client too.
+const { createServer } = process.getBuiltinModule('node:http')
 const host = '127.0.0.1'
 const plan = JSON.parse(process.argv[2]) as Plan
 let { port } = plan

@@ -1,6 +1,5 @@
 // An HTTP server whose requests each make one call, await it and respond.
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { serve } from '../support/child.mjs'
@@ -25,6 +24,7 @@ interface RedisClient extends Corkable {
   unlock(key: string, holder: string): Promise<unknown>
 }
 
+const { createServer } = process.getBuiltinModule('node:http')
 const MESSAGE = { id: 7, text: 'x'.repeat(80) }
 const ANSWER = { left: 3 }
 const ROOMS = Array.from({ length: 1_000 }, (_, room) => `room${room}`)

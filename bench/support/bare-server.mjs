@@ -1,5 +1,5 @@
 // The least that answers over HTTP with node:http: what reads of the agent are held against.
-import { createServer } from 'node:http'
+const { createServer } = process.getBuiltinModule('node:http')
 
 // A string goes out in one write with the head: its best.
 const value = 'x'.repeat(Number(process.argv[2]))

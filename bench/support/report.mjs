@@ -55,6 +55,8 @@ export class Report {
   /** @param settings what the reader must know of how it was measured, as name and text */
   constructor(title, flags, settings) {
     this.#flags = flags
+    // Every measured process of Node would parse those certificates. Only npm needs them, earlier.
+    delete process.env.NODE_EXTRA_CA_CERTS
     setInterval(progress, 1_000).unref()
     this.#figures = { title, ...machine(), settings, tables: [], results: {} }
     const { date, commit, processor, cores, memoryGiB, system } = this.#figures
