@@ -12,7 +12,10 @@ const flags = readFlags(TITLE, {
   locks: [5_000, 'held locks, each with one waiting call'],
   rounds: [15, 'measurements of each case'],
 })
-const report = new Report(TITLE, flags, {})
+const report = new Report(TITLE, flags, {
+  setup: `${whole(flags.objects)} open objects, and ${whole(flags.locks)} held locks with a waiting call each`,
+  figures: `the longest turn of the event loop, in CPU time of the main thread, over ${flags.rounds} rounds`,
+})
 
 Object.assign(process.env, newTemporaryFolder())
 const cluster = await joinCluster({ app: 'bench', join: [], logger: false, leaseMs: 60_000 })
@@ -59,13 +62,13 @@ await inBatches(flags.locks, hold)
 // The process asks itself, so it does both halves: it answers, and it merges the answer.
 // The row without callers shows what renewing the leases and collecting garbage take anyway.
 const rows: string[][] = []
-for (const [limit, callers] of [
-  [0, 0],
-  [1_000, 1],
-  [5_000, 1],
-  [1_000, 20],
+for (const [title, limit, callers] of [
+  ['None, for half a second', 0, 0],
+  ['One, with the default `limit`', 1_000, 1],
+  ['One, with a `limit` of 5,000', 5_000, 1],
+  ['Twenty at once', 1_000, 20],
 ] as const) {
-  progress(`${callers} callers, with a limit of ${whole(limit)}`)
+  progress(title)
   const turns: number[] = []
   for (let round = 0; round < flags.rounds; round++) {
     const asking = Array.from({ length: callers }, () =>
@@ -73,13 +76,8 @@ for (const [limit, callers] of [
     )
     turns.push(await longestTurnMs(callers === 0 ? sleep(500) : Promise.all(asking)))
   }
-  rows.push([
-    whole(limit),
-    String(callers),
-    median(turns).toFixed(1),
-    Math.max(...turns).toFixed(1),
-  ])
+  rows.push([title, whole(median(turns)), whole(Math.max(...turns))])
 }
-report.table(['limit', 'callers', 'longest turn, median ms', 'worst ms'], rows)
+report.table(['Calls', 'Longest turn, median ms', 'Worst, ms'], rows)
 report.finish()
 process.exit(0)

@@ -19,6 +19,7 @@ const published = [
   'locks',
   'regions',
   'objects',
+  'overview',
   'growth',
   'crash',
   'watches',
@@ -38,7 +39,7 @@ const published = [
   'store-pauses',
   'old-snapshot',
 ]
-const all = [...published, 'overview', 'codec', 'kv-crash']
+const all = [...published, 'kv-crash']
 const isPublishing = process.argv.includes('--publish')
 const given = process.argv.slice(2).filter((each) => each !== '--publish')
 const firstFlag = given.findIndex((each) => each.startsWith('-'))

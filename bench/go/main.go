@@ -78,7 +78,6 @@ func main() {
 		"offer":      clients.offer,
 		"line":       wan.open,
 		"carried":    wan.carried,
-		"codec":      codecs,
 	}
 	answers := json.NewEncoder(os.Stdout)
 	answers.Encode(map[string]any{"result": map[string]any{

@@ -17,7 +17,6 @@ import (
 const (
 	pingType     = 0
 	ackType      = 2
-	aliveType    = 4
 	pushPullType = 6
 	compressType = 9
 	encryptType  = 10
@@ -39,21 +38,6 @@ type pingMessage struct {
 type ackMessage struct {
 	SeqNo   uint32
 	Payload []byte
-}
-
-type aliveMessage struct {
-	Incarnation uint32
-	Node        string
-	Addr        []byte
-	Port        uint16
-	Meta        []byte
-	Vsn         []byte
-}
-
-type suspectMessage struct {
-	Incarnation uint32
-	Node        string
-	From        string
 }
 
 type pushPullHeader struct {
