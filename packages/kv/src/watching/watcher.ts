@@ -121,7 +121,7 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
   /**
    * Returns the cursor for a change that is part of the snapshot. A watch cannot resume in the
    * middle of a snapshot, so resuming from any of these cursors but the last starts the snapshot
-   * again.
+   * again. The client may have discarded the first part.
    */
   private snapshotPlace(): { cursor: string; last?: true } {
     if (this.page.length > 0) return { cursor: this.source.log.noCursor }
