@@ -3,10 +3,11 @@
 import { globSync, mkdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { modfileArguments, RELEASES } from '../../../../interop/releases.mjs'
+import { QUICK_GO } from '../../../../scripts/testing/go.ts'
 import { cached, root, runOutside } from '../../../support/index.ts'
 
 const sources = join(root, 'interop')
-const GO = ['env', 'CGO_ENABLED=0', 'go']
+const GO = ['env', ...Object.entries(QUICK_GO).map((pair) => pair.join('=')), 'go']
 
 /** The path of a program, built with a release of memberlist unless no source has changed. */
 export async function build(program, release = RELEASES[0]) {
