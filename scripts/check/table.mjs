@@ -145,11 +145,12 @@ const untimed = [
   check('sources', 'eslint', () =>
     tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.'),
   ),
+  // It comes early, since it fills Go's cache for the suites.
+  check('manual', 'migration-table', migration),
   check('sources', 'simulations', simulations),
   ...untimedSuites,
   check('compatibility', 'surface', () => typeScriptTool('scripts/surface/main.ts')),
   check('operations', 'deploy-files', deployment),
-  check('manual', 'migration-table', migration),
   check('guarantees', 'deployments', () => sampleDeployments()),
   check('guarantees', 'deployments-coordinator', () => sampleDeployments('--coordinator')),
   check('guarantees', 'deployments-mixed', () => sampleDeployments('--last-release')),
