@@ -42,10 +42,12 @@ function parseNetwork(network: string): Network {
   )
 }
 
-/** Parses an address without its zone. An IPv4 address has 4 bytes, even in IPv6-mapped form. */
+/** Parses an address. IPv4 gives 4 bytes, even in IPv6-mapped form, and only IPv6 may have a zone. */
 function addressBytes(address: string): Uint8Array | undefined {
-  const bytes = bytesFromHost(isIPv6Host(address) ? address.split('%')[0] : address)
-  return bytes?.length === 16 && isMapped(bytes) ? bytes.subarray(12) : bytes
+  const [host, zone] = address.split('%')
+  const parsed = bytesFromHost(host)
+  const bytes = parsed?.length === 16 && isMapped(parsed) ? parsed.subarray(12) : parsed
+  return zone === undefined || bytes?.length === 16 ? bytes : undefined
 }
 
 function contains({ bytes, prefixBits }: Network, address: Uint8Array): boolean {

@@ -24,6 +24,9 @@ describe('the allow list', () => {
     ['fd00::/8', 'fe00::1', false],
     ['fe80::/10', 'fe80::1%eth0', true],
     ['10.0.0.0/8', '10.0.0.1%eth0', false],
+    ['10.0.0.0/8', '::ffff:10.0.0.1%eth0', false],
+    ['10.0.0.0/8', '10.0.0.1%eth0:1', false],
+    ['fe80::/10', 'fe80::1%br_lan', true],
     ['::ffff:10.0.0.0/104', '10.2.3.4', true],
     ['::ffff:10.0.0.0/104', '11.2.3.4', false],
   ])('with only the network %s makes has(%s) return %s', (network, host, expected) => {
