@@ -41,6 +41,17 @@ describe('The values in flight to a peer', () => {
     expect(keysOf(fetch())).toHaveLength(5)
   })
 
+  it('stay within two seconds of a line that needs 1,300 ms for a small message', async () => {
+    const bytesPerMs = kvLimits.messageBytes / 1_300
+    const { fetch, finish, wait } = await after()
+    for (let round = 0; round < 5; round++) {
+      const tookMs = bytesOf(fetch()) / bytesPerMs
+      expect(tookMs).toBeLessThanOrEqual(2_000)
+      wait(tookMs)
+      await finish()
+    }
+  })
+
   it('do not shrink because a short answer took a round trip', async () => {
     const { fetch, finish, wait } = await after(delivery(150))
     fetch(1)
@@ -78,11 +89,10 @@ describe('The values in flight to a peer', () => {
     expect(keysOf(fetch(12))).toEqual(['key 10', 'key 11'])
   })
 
-  it('are sent again if the peer has asked again and the link has stalled', async () => {
-    const { fetch, finish, link } = await after(delivery(50))
+  it('are sent again if the peer has asked again and their answer was lost', async () => {
+    const { fetch, finish } = await after(delivery(50))
     fetch(2)
     fetch(2)
-    link.stalledMs = () => 10_000
     expect(keysOf(await finish(false))).toEqual(['key 0', 'key 1'])
   })
 })
