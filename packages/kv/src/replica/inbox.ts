@@ -5,6 +5,13 @@ import type { ReplicaCore } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
+/**
+ * A request for the remaining values lists this many keys more than the last message has brought.
+ * That covers all the large values that a peer has in flight. Such a request follows every message,
+ * so a longer list would fill a thin uplink, arrive late, and ask for values that we have by then.
+ */
+const REST_KEYS = 128
+
 interface Fetch {
   readonly digest: number
   readonly pauseMs: number
@@ -103,7 +110,7 @@ export class IncomingWrites {
     let isWhole = true
     const toFetch: Write[] = []
     const deleted: Write[] = []
-    const isFetched = this.noteFetched(writes)
+    const fetched = this.noteFetched(writes)
     for (const write of writes) {
       if (this.isOverloaded) {
         core.refuse('overload', peer.name)
@@ -127,7 +134,7 @@ export class IncomingWrites {
       if (outcome !== 'taken' && outcome !== 'known' && outcome !== 'deleted') isWhole = false
     }
     if (toFetch.length > 0) this.fetch(peer, toFetch, isAwaited)
-    if (isFetched) this.fetchRest(peer)
+    if (fetched > 0) this.fetchRest(peer, fetched + REST_KEYS)
     if (deleted.length > 0) core.send(peer.name, { type: 'deleted', writes: deleted })
     return { taken, isWhole }
   }
@@ -190,28 +197,44 @@ export class IncomingWrites {
     return core.mayBeUnderWay(member, since)
   }
 
-  private noteFetched(writes: readonly Write[]): boolean {
-    let isFetched = false
+  /** Returns how many of the writes bring a value that we have requested. */
+  private noteFetched(writes: readonly Write[]): number {
+    let count = 0
+    let last: Fetch | undefined
     for (const { key, hasValue } of writes) {
       const fetch = hasValue ? this.fetches.get(key) : undefined
       if (fetch === undefined) continue
       fetch.member = undefined
-      isFetched = true
+      last = fetch
+      count++
     }
-    return isFetched
+    if (last !== undefined) this.postponeBefore(last)
+    return count
+  }
+
+  /**
+   * Moves the keys before this one to the end of the queue. A peer answers in order, so it may no
+   * longer have those keys, and they would otherwise fill every request for the remaining values.
+   */
+  private postponeBefore(last: Fetch): void {
+    for (const [key, fetch] of this.fetches) {
+      if (fetch === last) return
+      this.fetches.delete(key)
+      this.fetches.set(key, fetch)
+    }
   }
 
   /**
    * Requests again the values that did not fit into the peer's last answer. This runs only after a
    * requested value has arrived, so it does not repeat forever.
    */
-  private fetchRest(peer: ReplicaPeer): void {
+  private fetchRest(peer: ReplicaPeer, maxKeys: number): void {
     const keys: string[] = []
     for (const [key, fetch] of this.fetches) {
       if (fetch.member !== peer.name) continue
       fetch.since = this.core.at.now
       fetch.until = this.core.at.now + fetch.pauseMs
-      keys.push(key)
+      if (keys.length < maxKeys) keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
     // All requested values have arrived, and the peer may have more, so allow the next comparison
