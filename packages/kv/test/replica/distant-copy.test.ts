@@ -31,29 +31,49 @@ async function replicaOn(network, { name, links }) {
   return driver
 }
 
+/** Starts a copy. `runUntil` runs it until the newcomer has so many keys. */
+async function copying() {
+  const network = new Network(1, {}, [75, 75])
+  const [near, far] = network.meet('near', 'far')
+  const line = { kbitPerSecond: KBIT_PER_SECOND, sendBufferBytes: 2 ** 22 }
+  const { up } = network.network.throttle(near.index, line)
+  const [source, newcomer] = [await replicaOn(network, near), await replicaOn(network, far)]
+  for (let key = 0; key < KEYS; key++) {
+    const value = new Uint8Array(VALUE_BYTES)
+    source.replica.write(source.instant(), `${key}`, value, { ttlMs: 0, acks: 0 })
+  }
+  source.present('far')
+  newcomer.present('near')
+  async function runUntil(keys, each = () => undefined) {
+    while (newcomer.replica.state.keyCount < keys && network.now < 60_000) {
+      network.run(5)
+      each()
+      await setImmediate()
+    }
+    return { at: network.now, bytes: up.carriedBytes }
+  }
+  return { network, near, runUntil }
+}
+
 describe('A first copy of large values over 150 ms', { tags: 'slow' }, () => {
   it('keeps the line busy once it has gained speed, and carries each value once', async () => {
-    const network = new Network(1, {}, [75, 75])
-    const [near, far] = network.meet('near', 'far')
-    const line = { kbitPerSecond: KBIT_PER_SECOND, sendBufferBytes: 2 ** 22 }
-    const { up } = network.network.throttle(near.index, line)
-    const [source, newcomer] = [await replicaOn(network, near), await replicaOn(network, far)]
-    for (let key = 0; key < KEYS; key++) {
-      const value = new Uint8Array(VALUE_BYTES)
-      source.replica.write(source.instant(), `${key}`, value, { ttlMs: 0, acks: 0 })
-    }
-    source.present('far')
-    newcomer.present('near')
-    async function runUntil(keys) {
-      while (newcomer.replica.state.keyCount < keys && network.now < 60_000) {
-        network.run(5)
-        await setImmediate()
-      }
-      return { at: network.now, bytes: up.carriedBytes }
-    }
+    const { runUntil } = await copying()
     const [start, end] = [await runUntil(40), await runUntil(KEYS)]
     const busyMs = (8 * (end.bytes - start.bytes)) / KBIT_PER_SECOND
     expect(busyMs / (end.at - start.at)).toBeGreaterThan(0.9)
     expect(end.bytes).toBeLessThan(1.01 * KEYS * VALUE_BYTES)
+  })
+
+  it('has no more in flight on the link than a single large frame may have', async () => {
+    const { network, near, runUntil } = await copying()
+    await runUntil(40)
+    const { lanes, window } = near.links.connector.peers.get('far').link
+    let excessBytes = 0
+    await runUntil(KEYS, () => {
+      const untakenBytes = lanes.large.reduce((sum, lane) => sum + lane.untakenBytes, 0)
+      excessBytes = Math.max(excessBytes, untakenBytes - window.distanceBytes)
+    })
+    // A lane with nothing in flight may always send one part.
+    expect(excessBytes).toBeLessThanOrEqual(lanes.large.length * network.limits.partBytes)
   })
 })

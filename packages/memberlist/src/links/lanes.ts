@@ -220,11 +220,23 @@ export class Lanes {
     const { window } = this.link
     const { windowBytes } = this.limits
     const bytes = Math.min(rest.length, window.pieceBytes)
+    if (this.isCrowded(lane, bytes)) return false
     if (lane.untakenBytes + bytes <= windowBytes) return true
     // A distant peer needs more in flight. It accepts more than `windowBytes` of one frame only if
     // it has reserved memory for the frame, which it shows by taking a part.
     const isWelcome = sentBytes + bytes <= windowBytes || lane.untakenBytes < sentBytes
     return isWelcome && lane.untakenBytes + bytes <= window.distanceBytes
+  }
+
+  /**
+   * Whether the large lanes together have as much in flight as the distance needs. More would only
+   * queue up on the line, where it delays small frames and the confirmations of the peer's data.
+   */
+  private isCrowded(lane: Lane, bytes: number): boolean {
+    const { window } = this.link
+    if (window.isNear || lane === this.topics || lane.untakenBytes === 0) return false
+    const untakenBytes = this.large.reduce((sum, each) => sum + each.untakenBytes, 0)
+    return untakenBytes + bytes > Math.max(this.limits.windowBytes, window.distanceBytes)
   }
 
   /** Whether no queued frame has to arrive before the frame with this serial. */
