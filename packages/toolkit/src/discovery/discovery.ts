@@ -36,8 +36,7 @@ export interface Discovery {
    * that the source did not answer. A source that keeps a registry first registers this process,
    * and includes it in the list.
    *
-   * It is called about once a second while the process is joining, and every five seconds later. A
-   * leaving process that looks for a successor also calls it once a second, for up to 7 s.
+   * It is called about once a second while the process is joining, and every five seconds later.
    */
   lookup(context: DiscoveryContext): Promise<readonly string[]>
   /** Removes this process from the registry when it leaves. */

@@ -25,8 +25,8 @@ export interface FenceOptions {
    * lease is held. With 0, the connection is never closed. Default: the connection stays open while
    * the process runs, and is closed within 1.5 times `leaseMs` after the process has frozen. It is
    * also closed if the transaction stays unused for 8 times `leaseMs` after the lease was released.
-   * The manual's page on coordinators has the exceptions, such as a lost lease or a session with its
-   * own timeout.
+   * The manual's page on fencing has the exceptions, such as a lost lease or a session with its own
+   * timeout.
    */
   readonly idleTimeoutMs?: number | undefined
 }
