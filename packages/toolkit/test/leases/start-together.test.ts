@@ -24,6 +24,19 @@ describe.each([1, 2, 3])('processes that start together with different folders (
     expect(results.filter(Boolean)).toHaveLength(1)
   })
 
+  it('keep the claims of an earlier run, although a new process is the first by name', async () => {
+    const { world, start } = worldWithFiles(seed)
+    const folderOf = (id: number) => ({ folder: String(id).repeat(16) })
+    const earlier = await world.during(start(9, [], folderOf(3)))
+    expect(await world.during(earlier.claim('migrate', anHour))).toBe(true)
+    await world.during(earlier.leave())
+    const calls = IDS.map(async (id) => {
+      const cluster = await start(id, IDS.map(hostOf), folderOf(id))
+      return await cluster.claim('migrate', anHour)
+    })
+    expect(await world.during(Promise.all(calls))).toEqual([false, false, false])
+  })
+
   it('have one holder of their first lock', async () => {
     const holder = Promise.withResolvers<void>()
     let calls = 0
