@@ -2,6 +2,7 @@ import type { CancelTimer } from '@hearsay/memberlist/internal'
 import { KvError } from '../errors.ts'
 import type { ReplicaBatch } from '../replica/batches.ts'
 import type { CopyAnswer, Search } from '../replica/copy-machine.ts'
+import { ROUND_MS } from '../replica/core.ts'
 import type {
   Instant,
   ReplicaEffects,
@@ -11,7 +12,7 @@ import type {
 } from '../replica/effects.ts'
 import { decodeMeta, type ReplicaMeta } from '../replica/meta.ts'
 import type { PeerClaims, ReplicaPeer } from '../replica/peers.ts'
-import { Undelivered } from '../replica/repeats.ts'
+import { MIN_TRACKED_BYTES, Undelivered } from '../replica/repeats.ts'
 import { Replica } from '../replica/replica.ts'
 import { Restoration } from '../replica/restoration.ts'
 import type { Touch } from '../replica/touch.ts'
@@ -51,6 +52,8 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   readonly runtime: KvRuntime
   /** Receives the events `empty`, to pass them on by gossip. */
   onEmpty: ((isEmpty: boolean) => void) | undefined
+  /** If the links can do this, it saves the empty response to most short messages. */
+  sendOneWay: SendOneWay | undefined
   /** The links' measure of progress, which `start` sets. See `ReplicaEffects.stalledMs`. */
   stalledMs = (_member: string): number => Number.POSITIVE_INFINITY
   private readonly undelivered = new Undelivered()
@@ -178,7 +181,9 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
   send(member: string, bytes: Uint8Array, token?: SendToken): void {
     if (token === undefined && !this.undelivered.add(member, bytes)) return
     this.undelivered.sentData(member, bytes)
-    void this.deliver(member, bytes, token)
+    const isAwaited = token !== undefined || bytes.length >= MIN_TRACKED_BYTES
+    if (this.sendOneWay && !isAwaited && this.isLinkInUse(member)) this.sendOneWay(member, bytes)
+    else void this.deliver(member, bytes, token)
   }
 
   /** Sends all queued pushes to these peers, without waiting for earlier pushes to finish. */
@@ -239,6 +244,12 @@ export class ReplicaDriver implements ReplicaEffects, BatchSource<ReplicaBatch> 
 
   refusalChanged(refusal: KvError | undefined): void {
     this.listener?.refusalChanged(refusal)
+  }
+
+  /** An idle link may have died unnoticed, and only a request is then sent again on the next one. */
+  private isLinkInUse(member: string): boolean {
+    const peer = this.isClosed ? undefined : this.replica.peers.get(member)
+    return peer?.isHeard === true && this.runtime.clock.now() - peer.activeAt < ROUND_MS
   }
 
   private endHandover(member: string, isComplete: boolean): void {

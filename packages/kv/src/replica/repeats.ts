@@ -10,7 +10,7 @@ import type { ReplicaRequest } from './peers.ts'
 import type { Write } from './write.ts'
 
 /** A smaller message fits into one packet, so repeating it costs little. */
-const MIN_TRACKED_BYTES = 1_024
+export const MIN_TRACKED_BYTES = 1_024
 /** Repeating a message also costs little beside data of this many times its size. */
 const DATA_FACTOR = 8
 /** A fast line delivers an answer within this time. */

@@ -16,7 +16,11 @@ const BYTES = 1
 const EMPTY_REPLY = { form: BYTES, data: new Uint8Array() }
 
 /** An agent answers the operators' requests itself, and counts for `acks` even without a disk. */
-export type AgentLinks = StoreLinks & { readonly isAgent: true }
+export interface AgentLinks extends StoreLinks {
+  readonly isAgent: true
+  /** Like `ask`, but the member sends no response. */
+  readonly send?: (member: string, name: string, data: Uint8Array) => void
+}
 
 export interface Attachment {
   forget(name: string): Promise<ForgetResult>
@@ -46,7 +50,7 @@ export async function replaceStore(
 /**
  * Connects a replica to a memberlist. The replica's messages travel as requests over `MemberLinks`.
  * The peer confirms each request with an empty reply, so that we never send faster than it can
- * read.
+ * read. An agent sends most short messages without that reply.
  * @param given the links to use. If undefined, this function shares the member's links
  * @throws MemberlistError with the same codes as `MemberLinks.open`
  */
@@ -56,7 +60,8 @@ export async function attach(
   given: StoreLinks | undefined,
   listeners: Pick<Listeners, 'warn'>,
 ): Promise<Attachment> {
-  const links: StoreLinks & Partial<AsyncDisposable> = given ?? (await MemberLinks.open(list))
+  const links: StoreLinks & Partial<AgentLinks & AsyncDisposable> =
+    given ?? (await MemberLinks.open(list))
   const closeOwn = async (): Promise<void> => {
     if (given === undefined) await links[Symbol.asyncDispose]?.()
   }
@@ -76,6 +81,8 @@ export async function attach(
     driver.heard(from, data)
     return EMPTY_REPLY
   })
+  const { send } = links
+  if (!isProgram && send) driver.sendOneWay = (member, data) => send(member, MAP_HANDLER, data)
   const label = Buffer.from(list.linkSecurity.label).toString()
   const follower = new MemberFollower(list, driver.touch, label)
   driver.start(

@@ -114,9 +114,10 @@ export function peersOf(
 }
 
 /** Adapts `Peers` to the key/value store, which sends its replication messages as requests. */
-export function storeLinks(peers: Peers): AgentLinks {
+export function storeLinks(peers: Peers, node?: Pick<ClusterNode, 'requests'>): AgentLinks {
   return {
     isAgent: true,
+    send: (member, name, data) => node?.requests.send(member, name, data),
     answer: (name, answer) => {
       peers.answer(name, bytes, (data, from) => answer({ form: BYTES, data }, from).data)
     },
