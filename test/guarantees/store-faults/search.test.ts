@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { variants } from '../../support/variants.ts'
 import { type Builds, loadBuilds, loadMutant, type Mutation } from './builds.ts'
 import { drawDeployPlan } from './conditional/deploys.ts'
 import { drawConditionalPlan } from './conditional/plan.ts'
@@ -27,12 +28,14 @@ const answersEarly: Mutation = [
 ]
 const skipsSync: Mutation = ['storage/thread/rows.ts', 'synchronous = FULL', 'synchronous = OFF']
 
-it.for<[string, Mutation, Fault, string]>([
-  ['believes a peer that has lost keys', believesPeers, 'lost-entries', 'lost'],
-  ['accepts a value that it has seen deleted', acceptsDeleted, 'eviction', 'returned'],
-  ['acknowledges a write before it is stored', answersEarly, 'damage', 'lost'],
-  ['does not sync its writes', skipsSync, 'restart', 'lost'],
-])('the fault search finds a violation in a store that %s', async ([, mutation, fault, kind]) => {
+it.for<[string, Mutation, Fault, string]>(
+  variants(
+    ['believes a peer that has lost keys', believesPeers, 'lost-entries', 'lost'],
+    ['accepts a value that it has seen deleted', acceptsDeleted, 'eviction', 'returned'],
+    ['acknowledges a write before it is stored', answersEarly, 'damage', 'lost'],
+    ['does not sync its writes', skipsSync, 'restart', 'lost'],
+  ),
+)('the fault search finds a violation in a store that %s', async ([, mutation, fault, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawPlan(seed, { versions: 'today', faults: [fault] })
   const finds = async (seed: number) =>
@@ -43,23 +46,25 @@ it.for<[string, Mutation, Fault, string]>([
   expect((await runPlan(planOf(seed), builds)).violations).toEqual([])
 })
 
-it.for<[string, Mutation, string]>([
-  [
-    'ignores the newer write in an answer',
-    ['replica/conditions.ts', 'this.inbox.learn(peer, write)', "'settled'"],
-    'stale',
-  ],
-  [
-    'lets another member go first, and writes all the same',
-    ['replica/conditions.ts', 'if (intent !== undefined) giveWay(intent, peer)', ''],
-    'twice',
-  ],
-  [
-    'reserves no turn for a client that has lost',
-    ['replica/tickets.ts', 'MAX_RESERVED_MS = 512', 'MAX_RESERVED_MS = 0'],
-    'starved',
-  ],
-])('the search with conditional writes finds a store that %s', async ([, mutation, kind]) => {
+it.for<[string, Mutation, string]>(
+  variants(
+    [
+      'ignores the newer write in an answer',
+      ['replica/conditions.ts', 'this.inbox.learn(peer, write)', "'settled'"],
+      'stale',
+    ],
+    [
+      'lets another member go first, and writes all the same',
+      ['replica/conditions.ts', 'if (intent !== undefined) giveWay(intent, peer)', ''],
+      'twice',
+    ],
+    [
+      'reserves no turn for a client that has lost',
+      ['replica/tickets.ts', 'MAX_RESERVED_MS = 512', 'MAX_RESERVED_MS = 0'],
+      'starved',
+    ],
+  ),
+)('the search with conditional writes finds a store that %s', async ([, mutation, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawConditionalPlan(seed, 'today')
   const finds = async (seed: number) =>
@@ -70,33 +75,35 @@ it.for<[string, Mutation, string]>([
   expect((await runPlan(planOf(seed), builds)).violations).toEqual([])
 })
 
-it.for<[string, Mutation, string]>([
-  [
-    'takes a failure for the end of a store',
-    ['stores/follow-members.ts', 'touch.failed(member.name)', 'touch.ended(member.name)'],
-    'stale',
-  ],
-  [
-    'forgets the other stores in a restart',
-    ['replica/touch.ts', 'this.stored?.label === label', 'false'],
-    'stale',
-  ],
-  [
-    'ignores the crash watch',
-    ['stores/follow-members.ts', 'list.internal.crashListeners.add(this.ended)', ''],
-    'starved',
-  ],
-  [
-    'does not let a peer speak for the stores that gossip has forgotten',
-    ['replica/replica.ts', 'HEALING_MS = 10_000', 'HEALING_MS = Infinity'],
-    'starved',
-  ],
-  [
-    'never drops a lost store',
-    ['stores/follow-members.ts', 'touch.gossipForgot(member.name)', '{}'],
-    'starved',
-  ],
-])('the search with deploys finds a store that %s', async ([, mutation, kind]) => {
+it.for<[string, Mutation, string]>(
+  variants(
+    [
+      'never drops a lost store',
+      ['stores/follow-members.ts', 'touch.gossipForgot(member.name)', '{}'],
+      'starved',
+    ],
+    [
+      'takes a failure for the end of a store',
+      ['stores/follow-members.ts', 'touch.failed(member.name)', 'touch.ended(member.name)'],
+      'stale',
+    ],
+    [
+      'forgets the other stores in a restart',
+      ['replica/touch.ts', 'this.stored?.label === label', 'false'],
+      'stale',
+    ],
+    [
+      'ignores the crash watch',
+      ['stores/follow-members.ts', 'list.internal.crashListeners.add(this.ended)', ''],
+      'starved',
+    ],
+    [
+      'does not let a peer speak for the stores that gossip has forgotten',
+      ['replica/replica.ts', 'HEALING_MS = 10_000', 'HEALING_MS = Infinity'],
+      'starved',
+    ],
+  ),
+)('the search with deploys finds a store that %s', async ([, mutation, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawDeployPlan(seed, 'today')
   const finds = async (seed: number) =>

@@ -4,6 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { createApp } from '../../../examples/production/src/app.ts'
 import { openChat } from '../../../examples/production/src/chat.ts'
 import { Sessions } from '../../../examples/production/src/sessions.ts'
+import { findChromium } from '../../../packages/dashboard/browser/chromium.mjs'
 import { defer, installDebian } from '../../support/index.ts'
 
 it("the production example's page keeps a user logged in through a reload, until the session ends", async () => {
@@ -17,7 +18,8 @@ it("the production example's page keeps a user logged in through a reload, until
   })
   openChat(app.server, cluster, sessions)
   defer(() => app.close())
-  const browser = await chromium.launch({ executablePath: await installDebian('chromium') })
+  const executablePath = findChromium() ?? (await installDebian('chromium'))
+  const browser = await chromium.launch({ executablePath })
   defer(() => browser.close())
   const page = await browser.newPage()
   page.setDefaultTimeout(90_000)
