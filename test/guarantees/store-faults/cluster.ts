@@ -62,10 +62,14 @@ export class Cluster {
         const how = member.random.pick(['kill', 'power loss'] as const)
         this.stop(member, { how, at: { event: 'disk', count: diesAt[0] }, back: again })
       }
-      process.store = await openStore(world.builds[version], process, (to, bytes) => {
+      const send = (to: string, bytes: Uint8Array, isOneWay = false): Promise<void> => {
         this.copies.sent(process, named(this.members, to), bytes)
-        return this.network.send(process, to, bytes)
-      })
+        return this.network.send(process, to, bytes, isOneWay)
+      }
+      process.store = await openStore(world.builds[version], process, send)
+      // The driver of the last release never reads this property.
+      if (member.kind !== 'map')
+        process.store.driver.sendOneWay = (to, bytes) => void send(to, bytes, true)
       this.copies.started(process)
       this.network.started(member, isNoticed)
     }

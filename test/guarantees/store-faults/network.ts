@@ -42,20 +42,30 @@ export class Network {
     return isRunning && !this.cuts.has(one.name + other.name)
   }
 
-  send(sender: MemberProcess, name: string, bytes: Uint8Array): Promise<void> {
+  /** A one-way message is lost with its link, while a request may cross the next one. */
+  send(sender: MemberProcess, name: string, bytes: Uint8Array, isOneWay: boolean): Promise<void> {
     const { lines } = this
     const { process } = named(this.members, name)
-    if (lines === undefined || process === undefined) return this.travel(sender, name, bytes)
     const isCut = (): boolean => this.cuts.has(sender.member.name + name)
+    const wasCut = isCut()
+    const isDropped = (): boolean =>
+      isOneWay && (wasCut || !sender.isAlive || process?.isAlive !== true)
+    const travel = (): Promise<void> => this.travel(sender, name, bytes, isDropped)
+    if (lines === undefined || process === undefined) return travel()
     return new Promise((resolve) => {
       lines.carry(sender, process, bytes, isCut, (hasCrossed) => {
-        if (hasCrossed) resolve(this.travel(sender, name, bytes))
+        if (hasCrossed) resolve(travel())
         else sender.after(PATIENCE_MS, resolve)
       })
     })
   }
 
-  private travel(sender: MemberProcess, name: string, bytes: Uint8Array): Promise<void> {
+  private travel(
+    sender: MemberProcess,
+    name: string,
+    bytes: Uint8Array,
+    isDropped: () => boolean,
+  ): Promise<void> {
     const { random, world } = this
     const { scheduler, plan } = world
     const [from, to] = [sender.member, named(this.members, name)]
@@ -74,7 +84,7 @@ export class Network {
         const isLost =
           process?.driver === undefined || this.cuts.has(link) || random.chance(this.lossShare)
         sender.after(isLost ? PATIENCE_MS : plan.delayMs, resolve)
-        if (isLost) return
+        if (isLost || isDropped()) return
         process.after(0, () => {
           if (isCounted ? world.isTraced : world.isDetailed)
             to.log(`gets from ${from.name}: ${type}`)
