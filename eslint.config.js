@@ -77,12 +77,10 @@ const sideways = (depth) => `^(\\.\\./){${depth}}(?!(node|${belowNode.join('|')}
 /** The folders of `leases/`, from the bottom up, and those that each may import. */
 const leaseLayers = {
   store: [],
-  peers: ['store'],
   identity: ['store'],
-  switch: ['store', 'peers', 'identity'],
-  holder: ['store', 'peers', 'identity', 'switch'],
-  claims: ['store', 'peers', 'identity', 'holder'],
-  locks: ['store', 'peers', 'holder'],
+  holder: ['store', 'identity'],
+  claims: ['store', 'identity', 'holder'],
+  locks: ['store', 'holder'],
   singletons: ['store', 'holder'],
 }
 const leaseLayer = (files, forbidden) => {
@@ -264,11 +262,6 @@ export default tseslint.config(
   ...Object.entries(leaseLayers).map(([folder, below]) =>
     leaseLayer(`${folder}/*.ts`, `^\\.\\./(?!(${['\\.\\.', ...below].join('|')})/)`),
   ),
-  leaseLayer('peers/machine/*.ts', '^\\.\\./(?!\\.\\./(store|\\.\\./common)/)'),
-  {
-    files: ['packages/toolkit/src/leases/switch/{machine,unregistered}.ts'],
-    rules: { 'no-restricted-syntax': ['error', ...asynchronous] },
-  },
   // Objects are built on leases.
   toolkitLayer(['objects/*.ts'], `${sideways(1)}(?!leases/)`),
   {
