@@ -236,7 +236,9 @@ export class Lanes {
     const { window } = this.link
     if (window.isNear || lane === this.topics || lane.untakenBytes === 0) return false
     const untakenBytes = this.large.reduce((sum, each) => sum + each.untakenBytes, 0)
-    return untakenBytes + bytes > Math.max(this.limits.windowBytes, window.distanceBytes)
+    // The parts of a frame that waits for the peer's memory stay untaken after they have arrived.
+    const inFlightBytes = Math.min(untakenBytes, window.unconfirmedBytes)
+    return inFlightBytes + bytes > Math.max(this.limits.windowBytes, window.distanceBytes)
   }
 
   /** Whether no queued frame has to arrive before the frame with this serial. */

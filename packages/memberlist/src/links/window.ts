@@ -108,8 +108,12 @@ export class LinkWindow {
     return this.state.name === 'starting' && this.isNarrow
   }
 
+  get unconfirmedBytes(): number {
+    return this.sentBytes - this.confirmedBytes
+  }
+
   get hasRoom(): boolean {
-    return this.state.name === 'lifted' || this.sentBytes - this.confirmedBytes < this.bytes
+    return this.state.name === 'lifted' || this.unconfirmedBytes < this.bytes
   }
 
   /** The size of a part of a frame. */

@@ -160,3 +160,22 @@ describe('a link with more large responses than it may queue', () => {
     expect(flooded().queuedBytes).toBeLessThan(5_000 + LARGE.length)
   })
 })
+
+describe('large requests to a distant peer', () => {
+  it('keep the line busy while one of them waits for memory there', () => {
+    const bytes = 3_000_000
+    const network = new Network(1, { reassemblyBytes: 1.5 * bytes }, [75, 75])
+    const [a] = network.meet('a', 'b')
+    const { up } = network.network.throttle(a.index, {
+      kbitPerSecond: 10_000,
+      sendBufferBytes: 2 ** 22,
+    })
+    const request = { handler: 'h', timeoutMs: 60_000, form: 1, data: new Uint8Array(bytes) }
+    network.find('b').links.effects.requested = () => undefined
+    for (let count = 0; count < 3; count++)
+      a.links.requests.request(network.now, 'b', { ...request, settle: () => undefined })
+    // The line needs 7.2 s for the three requests.
+    network.run(10_000)
+    expect(up.carriedBytes).toBeGreaterThan(3 * bytes)
+  })
+})
