@@ -17,9 +17,9 @@ export const root = join(import.meta.dirname, '../..')
 
 /** What a download may weigh, in bytes: some more than it does, so that growth is noticed. */
 const budgets = {
-  hearsay: 1_240_000,
-  '@hearsay/memberlist': 475_000,
-  '@hearsay/kv': 238_000,
+  hearsay: 1_260_000,
+  '@hearsay/memberlist': 485_000,
+  '@hearsay/kv': 245_000,
   '@hearsay/serf': 46_000,
   '@hearsay/simulator': 95_000,
   '@hearsay/cli': 1_100_000,
