@@ -112,6 +112,11 @@ interface Bodies {
      * connection.
      */
     isExiting?: true
+    /**
+     * The highest id of a request that the leaving sender has accepted on this link, or 0. It runs
+     * no later request.
+     */
+    lastRequestId?: number
   }
 }
 
@@ -204,7 +209,8 @@ function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
       return out.byte(22).uint(frame.number).uint(frame.seen)
     case 'bye':
       out.byte(14).byte(byeReasons.indexOf(frame.reason))
-      return out.byte(Number(frame.isExiting === true))
+      out.byte(Number(frame.isExiting === true))
+      return frame.lastRequestId === undefined ? out : out.uint(frame.lastRequestId)
   }
 }
 
@@ -249,6 +255,7 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
         type: 'bye',
         reason: byeReasons.at(from.byte()) ?? 'protocol',
         ...(from.byte() === 1 && { isExiting: true }),
+        ...(from.left > 0 && { lastRequestId: from.uint() }),
       }
     case 15:
       return { type: 'backlog', hasBacklog: from.byte() === 1 }

@@ -173,6 +173,10 @@ export class Link {
    */
   unprovenAfter: number | undefined
   sentBye = false
+  /** The highest id of the peer's requests that we have accepted. Our `bye` reports it. */
+  lastRequestId = 0
+  /** Our requests with a higher id have crossed the peer's `bye`, so the peer has not run them. */
+  unreadAfterId = Number.POSITIVE_INFINITY
   /** Whether the peer has sent all of its initial subscriptions. */
   hasSubscribed = false
   /** Whether the peer is in the middle of sending a list of subscriptions. */

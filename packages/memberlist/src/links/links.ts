@@ -297,7 +297,7 @@ export class Links {
         this.confirmed(now, link)
         return true
       case 'bye':
-        if (frame.reason === 'leaving') this.handleGoodbye(now, link, frame.isExiting === true)
+        if (frame.reason === 'leaving') this.handleGoodbye(now, link, frame)
         else this.connector.drop(now, link, frame.reason === 'limit')
         return true
       case 'welcome':
@@ -360,8 +360,10 @@ export class Links {
     }
   }
 
-  private handleGoodbye(now: number, link: Link, isExiting: boolean): void {
+  private handleGoodbye(now: number, link: Link, frame: FrameOf<'bye'>): void {
     const { peer, instanceId } = link
+    const { isExiting = false, lastRequestId = Number.POSITIVE_INFINITY } = frame
+    link.unreadAfterId = lastRequestId
     if (isExiting) this.connector.awaitExit(now, link)
     peer.departedInstanceId = instanceId
     this.topics.subscriber.receivedBye(now, link)

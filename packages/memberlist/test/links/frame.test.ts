@@ -60,8 +60,9 @@ describe('a link frame', () => {
 
   it('is still decoded if it ends with unknown extra bytes', async () => {
     await fc.assert(
-      fc.property(frame, fc.uint8Array({ minLength: 1, maxLength: 9 }), (written, more) => {
-        fc.pre(!('data' in written))
+      fc.property(frame, fc.uint8Array({ minLength: 1, maxLength: 9 }), (drawn, more) => {
+        fc.pre(!('data' in drawn))
+        const written = drawn.type === 'bye' ? { ...drawn, lastRequestId: 1 } : drawn
         const bytes = Buffer.concat([encodeFrame(written).subarray(4), more])
         expect(plain(decodeFrame(bytes))).toEqual(plain(written))
       }),
@@ -75,6 +76,11 @@ describe('a link frame', () => {
       'a goodbye from an exiting process',
       '0e0001',
       { type: 'bye', reason: 'leaving', isExiting: true },
+    ],
+    [
+      'a goodbye that names the last request',
+      '0e00008001',
+      { type: 'bye', reason: 'leaving', lastRequestId: 128 },
     ],
     ['a goodbye with an unknown reason', '0e6300', { type: 'bye', reason: 'protocol' }],
     [

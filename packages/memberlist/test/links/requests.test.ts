@@ -160,6 +160,28 @@ describe('a request', () => {
     expect(a.answers).toEqual(['(unsent)', '(unsent)'])
   })
 
+  it('fails as "unsent" and does not run if it crosses the goodbye of the target', () => {
+    const { network, a, b } = pair()
+    a.ask('b', 'keep waiting')
+    network.run(1_000)
+    b.links.leave(network.now)
+    a.ask('b', 'crossing')
+    a.send('b', 'one-way')
+    network.run(1_000)
+    expect(a.answers).toEqual(['(lost)', '(unsent)'])
+    expect(b.requests.map(({ id }) => id)).toEqual([1, 0])
+  })
+
+  it('fails as "lost" if the goodbye names no last request, as in release 0.16', () => {
+    const { network, a, b } = pair()
+    a.ask('b', 'one', [])
+    network.run(1_000)
+    b.links.connector.peer('a').link.send(network.now, { type: 'bye', reason: 'leaving' })
+    a.ask('b', 'crossing')
+    network.run(1_000)
+    expect(a.answers).toEqual(['(lost)'])
+  })
+
   it("is cancelled at the peer when the caller's process is gone", () => {
     const { network, a, b } = pair()
     a.ask('b', 'keep waiting')

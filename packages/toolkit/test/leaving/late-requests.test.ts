@@ -49,3 +49,19 @@ describe('while a stopping process finishes its last handler', () => {
     expect(outcome).toMatchObject({ code: 'ERR_CLOSED', mayHaveRun: false })
   })
 })
+
+describe('a request that crosses the goodbye of a process', () => {
+  it.for(Object.keys(stopWith))('runs once, at another process (%s)', async (cause) => {
+    const { world, all } = await deploy(2, defaults)
+    const [leaver, other] = all.map(({ cluster }) => cluster)
+    const runs: string[] = []
+    for (const { cluster } of all) cluster.handle('work', () => runs.push(cluster.self.name))
+    await world.advance(100)
+    const keys = Array.from({ length: 50 }, (_, index) => `key ${index}`)
+    const owner = keys.find((key) => leaver.owns(key))
+    const stopped = stopWith[cause](all[0])
+    const answer = other.ask({ owner }, 'work')
+    await world.during(Promise.all([stopped, answer]))
+    expect(runs).toEqual([other.self.name])
+  })
+})

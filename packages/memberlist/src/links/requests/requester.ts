@@ -155,7 +155,7 @@ export class Requester {
   private detach(link: Link, isUnread: boolean): void {
     for (const pending of this.inFlight.select((each) => each.link === link)) {
       if (isUnread || isPartlyUnsent(pending)) pending.link = undefined
-      else this.end(pending, { outcome: 'lost' })
+      else this.end(pending, { outcome: pending.id > link.unreadAfterId ? 'unsent' : 'lost' })
     }
   }
 

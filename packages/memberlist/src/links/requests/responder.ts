@@ -56,7 +56,11 @@ export class Responder {
     now: number,
     { id, handler, key, timeoutMs, headers, form, data, value }: Request,
   ): void {
+    const { link } = this
     const isOpen = id !== ONE_WAY_ID
+    // Our `bye` has told the caller that it may send this request to another member.
+    if (isOpen && link.sentBye) return
+    link.lastRequestId = Math.max(link.lastRequestId, id)
     if (isOpen && this.open.size >= MAX_HEADROOM * this.limits.inFlightRequests) {
       this.enqueue(now, id, OVERLOAD)
       return
@@ -71,14 +75,14 @@ export class Responder {
       form,
       data,
       value,
-      from: this.link.peer.name,
+      from: link.peer.name,
       responder: this,
       isOpen,
       cancelled: undefined,
     }
     this.effects.requested(request)
     if (!request.isOpen) return
-    if (this.link.isOpen) this.open.set(id, request)
+    if (link.isOpen) this.open.set(id, request)
     else cancel(request, true)
   }
 

@@ -70,7 +70,7 @@ export type RequestResult =
   | Response
   /** The member left, failed or restarted, or the connection broke. The handler may have run. */
   | { readonly outcome: 'lost' }
-  /** The request was not sent, because the member was gone or we were leaving. Nothing ran. */
+  /** The member was gone before the request reached it, or we were leaving. Nothing ran. */
   | { readonly outcome: 'unsent' }
   /** No response came in time. Unless the request was never sent, the handler may have run. */
   | { readonly outcome: 'late'; readonly isUnsent: boolean }

@@ -143,7 +143,13 @@ export class LinkTopics {
     if (!isDone) return
     link.sentBye = true
     const { isExiting } = this.connector
-    link.send(now, { type: 'bye', reason: 'leaving', ...(isExiting && { isExiting }) })
+    const { lastRequestId } = link
+    link.send(now, {
+      type: 'bye',
+      reason: 'leaving',
+      lastRequestId,
+      ...(isExiting && { isExiting }),
+    })
   }
 
   settle(now: number): void {
