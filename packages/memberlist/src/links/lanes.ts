@@ -220,25 +220,24 @@ export class Lanes {
     const { window } = this.link
     const { windowBytes } = this.limits
     const bytes = Math.min(rest.length, window.pieceBytes)
-    if (this.isCrowded(lane, bytes)) return false
-    if (lane.untakenBytes + bytes <= windowBytes) return true
-    // A distant peer needs more in flight. It accepts more than `windowBytes` of one frame only if
-    // it has reserved memory for the frame, which it shows by taking a part.
-    const isWelcome = sentBytes + bytes <= windowBytes || lane.untakenBytes < sentBytes
-    return isWelcome && lane.untakenBytes + bytes <= window.distanceBytes
+    // More than the distance needs would only queue up on the line, where it delays small frames and
+    // the confirmations of the peer's data.
+    if (this.inFlightBytes(lane) + bytes > Math.max(windowBytes, window.distanceBytes)) return false
+    // The peer accepts more than `windowBytes` of one frame only if it has reserved memory for the
+    // frame, which it shows by taking a part.
+    return sentBytes + bytes <= windowBytes || lane.untakenBytes < sentBytes
   }
 
   /**
-   * Whether the large lanes together have as much in flight as the distance needs. More would only
-   * queue up on the line, where it delays small frames and the confirmations of the peer's data.
+   * The bytes that count against a lane's allowance. The large lanes to a distant peer share one
+   * allowance, but each of them may always have one part in flight.
    */
-  private isCrowded(lane: Lane, bytes: number): boolean {
+  private inFlightBytes(lane: Lane): number {
     const { window } = this.link
-    if (window.isNear || lane === this.topics || lane.untakenBytes === 0) return false
+    if (window.isNear || lane === this.topics || lane.untakenBytes === 0) return lane.untakenBytes
     const untakenBytes = this.large.reduce((sum, each) => sum + each.untakenBytes, 0)
     // The parts of a frame that waits for the peer's memory stay untaken after they have arrived.
-    const inFlightBytes = Math.min(untakenBytes, window.unconfirmedBytes)
-    return inFlightBytes + bytes > Math.max(this.limits.windowBytes, window.distanceBytes)
+    return Math.max(lane.untakenBytes, Math.min(untakenBytes, window.unconfirmedBytes))
   }
 
   /** Whether no queued frame has to arrive before the frame with this serial. */
