@@ -32,8 +32,7 @@ export class ReplicaResponder {
   }
 
   answer(peer: ReplicaPeer, request: ReplicaRequest): void {
-    const members = new Set(this.core.answering.values().map(({ member }) => member))
-    if (members.add(peer.name).size > kvLimits.answers) {
+    if (!this.hasRoomFor(peer)) {
       this.core.refuse('overload', peer.name)
       return
     }
@@ -54,6 +53,13 @@ export class ReplicaResponder {
     peer.answerSize.finished(at.now, answer, isDelivered)
     const waiting = isDelivered ? unanswered(this.core, peer.requests, answer) : peer.requests
     peer.requests = waiting.filter((each) => !this.tryToAnswer(peer, each))
+  }
+
+  private hasRoomFor({ name }: ReplicaPeer): boolean {
+    const { answering } = this.core
+    if (answering.size < kvLimits.answers) return true
+    const members = new Set(answering.values().map(({ member }) => member))
+    return members.add(name).size <= kvLimits.answers
   }
 
   /** Returns false if the request has to wait for an answer that is in flight. */
@@ -82,8 +88,9 @@ export class ReplicaResponder {
     const before = totalBytes(inFlight)
     let bytes = before
     for (const writes of inMessages(this.fetched(request.keys, inFlight), answerSize.shareBytes)) {
-      if (bytes > 0 && bytes + bytesOf(writes) > answerSize.bytes) break
-      bytes += bytesOf(writes)
+      const size = bytesOf(writes)
+      if (bytes > 0 && bytes + size > answerSize.bytes) break
+      bytes += size
       this.send(peer, request, this.confirmations.pushOf(writes))
     }
     return bytes > before || inFlight.length === 0
@@ -209,13 +216,14 @@ function* inMessages(writes: Iterable<Write>, maxBytes: number): Generator<Write
   let message: Write[] = []
   let bytes = 0
   for (const write of writes) {
-    if (bytes > 0 && bytes + bytesOf([write]) > maxBytes) {
+    const size = bytesOf([write])
+    if (bytes > 0 && bytes + size > maxBytes) {
       yield message
       message = []
       bytes = 0
     }
     message.push(write)
-    bytes += bytesOf([write])
+    bytes += size
   }
   if (bytes > 0) yield message
 }
