@@ -29,7 +29,7 @@ describe('a second holder', () => {
 
 describe('an unused lock beside a process that works in steps', () => {
   function excuseOf({ stepMs = 12_000, name = 'lock:invoice', isBehind = true }) {
-    const node = { use: () => ({ leases: { held: [{ held: { name } }], isBehind } }) }
+    const node = { use: () => ({ leases: { held: [{ held: { name } }] }, isBehind }) }
     return excuseForVacancy({ onlyBlocked: { process: { node } }, troubles: [{ stepMs }] }, 17_000)
   }
 

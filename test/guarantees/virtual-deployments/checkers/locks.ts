@@ -1,5 +1,6 @@
 import type { Lease } from '../../../../packages/toolkit/src/index.ts'
 import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
+import { SharedWrites } from '../../../../packages/toolkit/src/node/shared-writes.ts'
 import type { Excuse } from '../excuse-names.ts'
 import { type Fleet, ids, type Replica } from '../fleet.ts'
 import { STUCK_MS } from '../outages.ts'
@@ -51,9 +52,10 @@ export function excuseForVacancy(
   if (onlyBlocked === undefined) return undefined
   const { stepMs = 0 } = troubles[0]
   if (stepMs < STUCK_MS && vacantMs > FETCH_STEPS * stepMs) return undefined
-  const { leases } = onlyBlocked.process.node.use(Leasing)
+  const { node } = onlyBlocked.process
+  const { leases } = node.use(Leasing)
   const isHolder = [...leases.held].some(({ held }) => held.name.endsWith(LOCK))
-  return isHolder && leases.isBehind ? 'lockHeldWhileFetching' : undefined
+  return isHolder && node.use(SharedWrites).isBehind ? 'lockHeldWhileFetching' : undefined
 }
 
 /** One process holds a lock at a time, no waiter starves, and without faults none is overtaken. */
