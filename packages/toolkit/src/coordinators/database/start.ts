@@ -1,18 +1,12 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
-import {
-  DEFAULT_LEASE_MS,
-  type LeaseRequest,
-  type LeaseStore,
-} from '../../leases/store/lease-store.ts'
+import { DEFAULT_LEASE_MS, type LeaseStore } from '../../leases/store/lease-store.ts'
 import { type Engine, startEngine } from '../engine.ts'
-import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
+import { type BatchingStore, storable, storedName } from '../records.ts'
 import type { CurrentServer } from './current-server.ts'
 import { DatabaseDiscovery, type MemberTable } from './discovery.ts'
 import { type RecordTable, registryOf } from './registry.ts'
 import { SlowRenewals } from './slow-renewals.ts'
-
-type BatchingStore = LeaseStore & { releaseAll: NonNullable<LeaseStore['releaseAll']> }
 
 /** The operations that each supported database implements with its own queries. */
 export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
@@ -55,7 +49,7 @@ export function databaseCoordinator(
     const discovery = new DatabaseDiscovery(name, members, context)
     const engine: Engine = {
       ...rest,
-      leases: server.guard(leaseStoreOf(leases, renewals), name),
+      leases: server.guard(watched(storable(leases), renewals), name),
       discovery,
       registry: { ...registryOf(record), serverId: () => server.id },
       sweep: async (signal) => {
@@ -72,18 +66,6 @@ export function databaseCoordinator(
   return { name, storeAddress, ownLeaseMs, connect }
 }
 
-function leaseStoreOf(store: BatchingStore, renewals: SlowRenewals): LeaseStore {
-  return {
-    leaseMs: store.leaseMs,
-    claim: (request, signal) =>
-      store.claim({ ...stored(request), ttlMs: Math.min(request.ttlMs, LONGEST_CLAIM_MS) }, signal),
-    acquire: (requests, signal) => store.acquire(requests.map(stored), signal),
-    renew: (leases, signal) => renewals.watch(store.renew(leases.map(stored), signal)),
-    release: (lease, signal) => store.release(stored(lease), signal),
-    releaseAll: (leases, signal) => store.releaseAll(leases.map(stored), signal),
-  }
-}
-
-function stored<Request extends LeaseRequest>(request: Request): Request {
-  return { ...request, name: storedName(request.name), holder: storedName(request.holder) }
+function watched(store: LeaseStore, renewals: SlowRenewals): LeaseStore {
+  return { ...store, renew: (leases, signal) => renewals.watch(store.renew(leases, signal)) }
 }

@@ -1,5 +1,5 @@
 import type { HeldLease, LeaseStore } from '../../leases/store/lease-store.ts'
-import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
+import { storable } from '../records.ts'
 import type { SharedFile, ValuesAt } from './file.ts'
 
 const CLAIM = `INSERT INTO claims VALUES (:app, :name, :holder, :ttl, :now + :ttl)
@@ -42,22 +42,21 @@ export function leasesOf(file: SharedFile, app: string, ttl: number): LeaseStore
     const rows = JSON.stringify(leases.map(keyOf))
     await file.run(RELEASE, (now) => ({ app, rows, now }), signal)
   }
-  return {
+  return storable({
     leaseMs: ttl,
     async claim({ name, holder, ttlMs, ageMs }, signal) {
-      const claim = { app, name: storedName(name), holder: storedName(holder) }
-      const ttl = Math.ceil(Math.min(ttlMs, LONGEST_CLAIM_MS))
+      const ttl = Math.ceil(ttlMs)
       let calledAt: number | undefined
       const values: ValuesAt = (now) => {
         calledAt ??= now - ageMs
-        return { ...claim, ttl, now, age: Math.max(ageMs, now - calledAt) }
+        return { app, name, holder, ttl, now, age: Math.max(ageMs, now - calledAt) }
       }
       if ((await file.run(CLAIM, values, signal)).length === 0) return false
       await file.sync()
       return true
     },
     async acquire(requests, signal) {
-      const wanted = requests.map(({ name, holder }) => [storedName(name), storedName(holder)])
+      const wanted = requests.map(({ name, holder }) => [name, holder])
       const rows = JSON.stringify(wanted)
       const won = await file.run<LeaseRow>(ACQUIRE, (now) => ({ app, rows, ttl, now }), signal)
       const grants = new Map(won.map(({ name, token }) => [name, { token: BigInt(token) }]))
@@ -74,9 +73,9 @@ export function leasesOf(file: SharedFile, app: string, ttl: number): LeaseStore
     },
     release: (lease, signal) => releaseAll([lease], signal),
     releaseAll,
-  }
+  })
 }
 
 function keyOf({ name, holder, token }: HeldLease): [string, string, number] {
-  return [storedName(name), storedName(holder), Number(token)]
+  return [name, holder, Number(token)]
 }
