@@ -66,8 +66,7 @@ export function encodeValue(value: unknown, anyNumber = false): Encoded {
 export function encodePiece(value: unknown, anyNumber = false): Piece {
   if (isBytes(value)) return { form: BYTES, data: value }
   if (isPlain(value, anyNumber)) return { form: JSON_VALUES, text: textOf(value) }
-  const marks: Marks = { attached: [], notes: [], path: [], count: 0, anyNumber }
-  const text = textOf(value, marks)
+  const { text, marks } = markedText(value, anyNumber)
   const { attached, notes, count } = marks
   if (attached.length > 0 || notes.length > 0) return withAttachments(text, attached, notes)
   return { form: count === 0 ? JSON_VALUES : MARKED_VALUES, text }
@@ -78,10 +77,12 @@ export function encodePiece(value: unknown, anyNumber = false): Piece {
  * @throws HearsayError ERR_DATA
  */
 export function fitsJson(value: unknown): boolean {
-  if (isPlain(value, false)) return true
-  const marks: Marks = { attached: [], notes: [], path: [], count: 0, anyNumber: false }
-  textOf(value, marks)
-  return marks.count === 0
+  return isPlain(value, false) || markedText(value, false).marks.count === 0
+}
+
+function markedText(value: unknown, anyNumber: boolean): { text: string; marks: Marks } {
+  const marks: Marks = { attached: [], notes: [], path: [], count: 0, anyNumber }
+  return { text: textOf(value, marks), marks }
 }
 
 function withAttachments(
