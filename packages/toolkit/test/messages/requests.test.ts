@@ -53,6 +53,11 @@ describe('a request that is addressed to whichever process owns a key', () => {
     expect([asked, result]).toEqual([['a', 'b'], 'done'])
   })
 
+  it('goes to the next owner even if the goodbye arrives before the news of the leave', async () => {
+    const { asked, result } = await ask(['a', 'a', 'b'], { a: { outcome: 'unsent' }, b: value })
+    expect([asked, result]).toEqual([['a', 'a', 'b'], 'done'])
+  })
+
   it('is not retried if the handler may have run', async () => {
     const { asked, result } = await ask(['a', 'b'], { a: { outcome: 'lost' }, b: value })
     expect([asked, result]).toEqual([['a'], expect.stringContaining('It may have run')])
@@ -60,7 +65,7 @@ describe('a request that is addressed to whichever process owns a key', () => {
 
   it("reports that no handler ran if the key's owner is gone and no other process replaces it", async () => {
     const { asked, result } = await ask(['a'], { a: { outcome: 'unsent' } })
-    expect([asked, result]).toEqual([['a'], 'HearsayError: "edit" at a is gone. Nothing ran.'])
+    expect([asked, result]).toEqual([['a', 'a'], 'HearsayError: "edit" at a is gone. Nothing ran.'])
   })
 })
 

@@ -72,6 +72,7 @@ export class Call implements OutgoingRequest {
   private readonly signal: AbortSignal | undefined
   private readonly deadline: number
   private member = ''
+  private wasUnsent = false
   private resolve: (value: unknown) => void = ignore
   private cancel: (() => boolean) | undefined
   private stopWatching: (() => void) | undefined
@@ -176,7 +177,13 @@ export class Call implements OutgoingRequest {
   private retries({ outcome }: RequestResult): boolean {
     const { to } = this
     if (typeof to === 'string' || !MISROUTED.includes(outcome)) return false
-    return !(outcome === 'unsent' && this.picksSame(to)) && this.attemptLater()
+    if (outcome === 'unsent') {
+      // A goodbye can arrive before gossip reports the leave, so the first time, the route may
+      // still pick the member that is gone.
+      if (this.wasUnsent && this.picksSame(to)) return false
+      this.wasUnsent = true
+    }
+    return this.attemptLater()
   }
 
   private picksSame(route: Route): boolean {
