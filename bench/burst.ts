@@ -10,7 +10,7 @@ const LINKED = 'With links'
 const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
   turns: [8, 'bursts of each kind'],
-  warmup: [4, 'bursts of each kind before the first that counts'],
+  warmup: [10, 'bursts of each kind before the first that counts'],
   messages: [1_000, 'messages in a burst'],
 })
 

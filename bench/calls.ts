@@ -13,7 +13,7 @@ const NAMES = ['hearsay', 'Redis', 'Redis again', 'NATS'] as const
 /** A sleep ends up to this late, so the rest of a wait is spent spinning. */
 const SPIN_MS = 0.15
 /** The compiler needs more calls than the measured rate brings in a short time. */
-const COMPILING = { rate: 10_000, callsPerTurn: 2_500 }
+const COMPILING = { rate: 10_000, calls: 30_000 }
 const rowNames: Record<SingleCall, string> = {
   nothing: 'No call',
   publish: 'A message to three subscribers',
@@ -23,7 +23,8 @@ const rowNames: Record<SingleCall, string> = {
 const flags = readFlags(TITLE, {
   rate: [1_000, 'calls a second'],
   calls: [200, 'calls in one turn'],
-  warmup: [4, 'turns before the measured ones'],
+  trials: [4, 'turns that choose the fastest mode of the Redis client'],
+  warmup: [1, 'further turns before the measured ones'],
   turns: [15, 'measured turns of each contender'],
   row: [0, `only this call (${Object.keys(rowNames).join(', ')}), from 1`],
 })
@@ -41,7 +42,7 @@ for (const [row, [call, name]] of (Object.entries(rowNames) as [SingleCall, stri
   const contenders = all.filter((each) => call !== 'take' || each.name !== 'NATS')
   progress(`${name}, compiling`)
   for (const each of contenders) {
-    await measure(each, call, COMPILING.rate, flags.warmup * COMPILING.callsPerTurn)
+    await measure(each, call, COMPILING.rate, COMPILING.calls)
   }
   const turn = (each: Contender): Promise<number[]> => measure(each, call, flags.rate, flags.calls)
   const results = await compare(name, contenders, flags, turn, (turns) => median(turns.flat()))

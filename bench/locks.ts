@@ -28,7 +28,7 @@ const FREE_MS = 400
 const flags = readFlags(TITLE, {
   processes: [8, 'processes that want the same lock'],
   work: [5, 'milliseconds of work under the busy lock'],
-  warmup: [2, 'seconds that each candidate runs without work before it is measured'],
+  warmup: [5, 'seconds that each candidate runs without work before it is measured'],
   turns: [5, 'measurements of each candidate'],
 })
 const program = new URL('locks/contender.ts', import.meta.url)

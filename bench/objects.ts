@@ -7,7 +7,7 @@ import { newTemporaryFolder } from './support/temporary-folder.ts'
 import { inTurns, mean } from './support/turns.ts'
 
 const TITLE = 'Objects'
-const WARM_UP_ROUNDS = 4
+const WARM_UP_ROUNDS = 20
 const flags = readFlags(TITLE, {
   objects: [5_000, 'objects that are open at one process'],
   seconds: [0.2, 'length of one measurement'],

@@ -23,7 +23,8 @@ const TITLE = 'One call for each HTTP request'
 const flags = readFlags(TITLE, {
   clients: [48, 'connections, each with one request at a time'],
   requests: [1_500, 'requests in one turn'],
-  warmup: [16, 'turns before the measured ones'],
+  trials: [16, 'turns that choose the fastest mode of the Redis client'],
+  warmup: [84, 'further turns before the measured ones'],
   turns: [40, 'measured turns of each contender'],
   row: [0, `only this row of the table (${Object.keys(calls).join(', ')}), from 1`],
 })
@@ -32,7 +33,7 @@ let serial = 0
 installPeers()
 const report = new Report(TITLE, flags, {
   setup: `the web server has ${REPLICAS} replicas, which get requests from ${flags.clients} HTTP clients. hearsay encrypts its traffic, and Redis does not`,
-  figures: `each is the mean of ${flags.turns} turns of ${whole(flags.requests)} requests, after ${flags.warmup} turns to warm up`,
+  figures: `each is the mean of ${flags.turns} turns of ${whole(flags.requests)} requests, after ${flags.trials + flags.warmup} turns to warm up`,
 })
 try {
   await start('hearsay', 'hearsay')

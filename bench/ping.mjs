@@ -9,7 +9,7 @@ const flags = readFlags('Pings answered per CPU-second', {
   rounds: [5, 'how often each case has its turn'],
   inflight: [32, 'pings under way at a time, beside the cases with one'],
 })
-const WARM_UP_SECONDS = 1
+const WARM_UP_SECONDS = 5
 
 const report = new Report('Pings answered per CPU-second', flags, {
   setup:

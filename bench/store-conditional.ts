@@ -14,7 +14,7 @@ const BUSY_CLIENTS = 6
 /** Replication goes on after the last answer, and belongs to the cost. */
 const SETTLE_MS = 100
 const flags = readFlags(TITLE, {
-  warmup: [15, 'seconds for which each row warms up'],
+  warmup: [30, 'seconds for which each row warms up'],
   turns: [10, 'turns of one second for each row'],
 })
 

@@ -12,7 +12,7 @@ const KEYS = 5_000
 const COLD_TURNS = 3
 const flags = readFlags(TITLE, {
   runs: [3, 'runs, each with new processes'],
-  warmup: [10, 'seconds for which each row warms up'],
+  warmup: [30, 'seconds for which each row warms up'],
   turns: [8, 'turns of one second for each row'],
 })
 

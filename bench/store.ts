@@ -15,7 +15,7 @@ const LONE_TURNS = 3
 const REWARM_TURNS = 3
 const LONE_WRITES = 50
 const flags = readFlags(TITLE, {
-  warmup: [10, 'seconds for which each row warms up'],
+  warmup: [30, 'seconds for which each row warms up'],
   turns: [8, 'turns of one second for each row'],
   keys: [5_000, 'keys at first; then ten times as many'],
 })

@@ -14,14 +14,15 @@ type Result = Record<'timeUs' | 'cpuUs', number>
 const TITLE = 'Throughput with a key, one publisher and three subscribers'
 const RIVALS = ['Redis', 'Redis with TLS', 'NATS', 'bare TLS'] as const
 const flags = readFlags(TITLE, {
-  warmup: [10, 'turns before the measured ones'],
+  trials: [10, 'turns that choose the fastest mode of the Redis client'],
+  warmup: [30, 'further turns before the measured ones'],
   turns: [24, 'measured turns of each contender'],
   row: [0, 'only this row of the table, from 1'],
 })
 installPeers()
 const report = new Report(TITLE, flags, {
   network: 'TCP on 127.0.0.1; Redis and NATS are unencrypted except in the columns that say TLS',
-  figures: `each is the mean of ${flags.turns} turns, after ${flags.warmup} turns to warm up`,
+  figures: `each is the mean of ${flags.turns} turns, after ${flags.trials + flags.warmup} turns to warm up`,
 })
 const contenders = await startContenders(['hearsay', ...RIVALS, 'Redis again'])
 const timeOf = (results: Result[]): number => mean(results.map(({ timeUs }) => timeUs))

@@ -2,6 +2,9 @@
 import { progress } from './report.mjs'
 
 export interface Schedule {
+  /** The turns in which the fastest setting of each client is chosen. */
+  readonly trials: number
+  /** The further turns that the chosen ones need until V8 has stopped compiling. */
   readonly warmup: number
   readonly turns: number
 }
@@ -26,24 +29,25 @@ export async function inTurns<Contender, Result>(
 
 /**
  * Warms the contenders up, and returns the results by name. Those that share a name are settings of
- * one client, and the second half of the warm-up decides which is measured. Choosing the better one
+ * one client, and the second half of the trials decides which is measured. Choosing the better one
  * afterwards would count its luck as speed.
  */
 export async function compare<Contender extends { readonly name: string }, Result>(
   step: string,
   contenders: readonly Contender[],
-  { warmup, turns }: Schedule,
+  { trials, warmup, turns }: Schedule,
   measure: (contender: Contender) => Promise<Result>,
   costOf: (results: Result[]) => number,
 ): Promise<Map<string, Result[]>> {
-  const trials = await inTurns(`${step}, warming up`, contenders, warmup, measure)
-  const costs = trials.map((results) => costOf(results.slice(warmup >> 1)))
+  const tried = await inTurns(`${step}, choosing`, contenders, trials, measure)
+  const costs = tried.map((results) => costOf(results.slice(trials >> 1)))
   const best = new Map<string, number>()
   for (const [index, { name }] of contenders.entries()) {
     const rival = best.get(name)
     if (rival === undefined || costs[index] < costs[rival]) best.set(name, index)
   }
   const chosen = [...best.values()].map((index) => contenders[index])
+  await inTurns(`${step}, warming up`, chosen, warmup, measure)
   const series = await inTurns(step, chosen, turns, measure)
   return new Map(chosen.map(({ name }, index) => [name, series[index]]))
 }
