@@ -121,8 +121,12 @@ export class Handlers implements Feature {
 
   finishHandlers(deadline: number): Promise<unknown> {
     this.isFinishing = true
-    const haveEnded = (): boolean => !this.running.values().some((each) => this.isAwaited(each))
-    return this.node.leaving.until(haveEnded, deadline)
+    const { requests, leaving } = this.node
+    // A waiting request needs its refusal, or its caller could not try another process.
+    const haveEnded = (): boolean =>
+      !this.names.values().some((name) => requests.hasWaiting(name)) &&
+      !this.running.values().some((each) => this.isAwaited(each))
+    return leaving.until(haveEnded, deadline)
   }
 
   private isAwaited(request: Asking): boolean {

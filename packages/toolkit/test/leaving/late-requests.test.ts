@@ -1,5 +1,8 @@
-import { describe, expect, it } from 'vitest'
+import { LinkNode } from '@hearsay/memberlist/links'
+import { describe, expect, it, vi } from 'vitest'
+import { encodeOne } from '../../src/codec/values.ts'
 import { sleep } from '../../src/common/timing.ts'
+import { Handlers } from '../../src/requests/handlers.ts'
 import { deploy } from '../leases/support.ts'
 import { defaults, stopWith } from './support.ts'
 
@@ -64,4 +67,38 @@ describe('a request that crosses the goodbye of a process', () => {
     await world.during(Promise.all([stopped, answer]))
     expect(runs).toEqual([other.self.name])
   })
+})
+
+describe('a request that finds no time left in the slice of a stopping process', () => {
+  /** Returns the outcomes that were sent by the time the process has finished its handlers. */
+  async function outcomesOf(arrives: 'before' | 'after') {
+    const { world, all } = await deploy(2, defaults)
+    const [{ cluster, node }, other] = all
+    cluster.handle('work', () => undefined)
+    await world.advance(100)
+    using respond = vi.spyOn(LinkNode.prototype, 'respond').mockReturnValue()
+    using hasTime = vi.spyOn(node.slices, 'hasTime', 'get')
+    const request = { handler: 'work', from: other.cluster.self.name, timeoutMs: 5_000 }
+    const arrive = () => {
+      hasTime.mockReturnValueOnce(false)
+      node.requests.receive({ ...request, ...encodeOne(1) })
+    }
+    const outcomes = () =>
+      respond.mock.calls.filter(([each]) => each.handler === 'work').map(([, each]) => each.outcome)
+    if (arrives === 'before') arrive()
+    const finished = node.use(Handlers).finishHandlers(node.clock.now() + 1_000)
+    return await world.during(
+      finished.then(() => {
+        if (arrives === 'after') arrive()
+        return outcomes()
+      }),
+    )
+  }
+
+  it.for(['before', 'after'] as const)(
+    'is refused before the exit, if it arrives %s the last handlers end',
+    async (arrives) => {
+      expect(await outcomesOf(arrives)).toEqual(['not-owner'])
+    },
+  )
 })

@@ -24,6 +24,10 @@ export class HandlerQueue {
     this.waiting = new TaskQueue(parts.slices)
   }
 
+  get hasWaiting(): boolean {
+    return this.waiting.isScheduled
+  }
+
   respond(content: Content, caller: Caller, run: (content: Content) => Response): Response {
     const { admission } = this
     const bytes = REQUEST_BYTES + content.data.length + (caller.headers?.length ?? 0)

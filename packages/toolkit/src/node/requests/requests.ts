@@ -93,6 +93,7 @@ export interface HandlerOptions {
 interface Registration {
   readonly responder: Responder
   readonly queue: HandlerQueue | undefined
+  readonly serves: HandlerOptions['serves']
 }
 
 /** Sends this process's requests, and passes incoming requests to its handlers. */
@@ -310,15 +311,20 @@ export class Requests {
     return this.idle.until(() => this.running === 0, timeoutMs)
   }
 
+  /** Whether requests for this handler are waiting for a time slice. */
+  hasWaiting(name: string): boolean {
+    return this.handlers.get(name)?.queue?.hasWaiting === true
+  }
+
   private register(
     name: string,
     responder: Responder,
-    { isSliced = false }: HandlerOptions = {},
+    { isSliced = false, serves }: HandlerOptions = {},
   ): () => boolean {
     const { handlers } = this
     // Reuse the queue when a handler is replaced, so that waiting requests keep their order.
     const queue = isSliced ? (handlers.get(name)?.queue ?? new HandlerQueue(this.host)) : undefined
-    handlers.set(name, { responder, queue })
+    handlers.set(name, { responder, queue, serves })
     return () => handlers.get(name)?.responder === responder && handlers.delete(name)
   }
 
@@ -389,8 +395,12 @@ export class Requests {
     content: Content,
     caller: Caller,
   ): ReturnType<Responder> {
-    const queue = this.handlers.get(handler)?.queue
-    if (queue === undefined) return this.call(handler, key, content, caller)
+    const registration = this.handlers.get(handler)
+    const queue = registration?.queue
+    // A refusal must not wait in the queue, because the process may exit before the next slice.
+    if (queue === undefined || registration?.serves?.(caller.from) === false) {
+      return this.call(handler, key, content, caller)
+    }
     return queue.respond(content, caller, (kept) => this.call(handler, key, kept, caller))
   }
 
