@@ -1,7 +1,8 @@
 // @module-tag slow
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
+import { heapLimit } from '@hearsay/memberlist/internal'
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
 import { problemSchema } from '../../src/contract/schemas.ts'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
@@ -144,6 +145,57 @@ test('Pipelined reads of a small value are all answered, with few responses in m
   const answers = await exchange(server.bound.port, requests)
   expect(answers.match(/HTTP\/1.1 200/g)).toHaveLength(500)
   expect(maxUnsentBytes).toBeLessThan(8 * 16_000)
+})
+
+describe('With room for three pipelined requests', () => {
+  const get = (path) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`
+  const last = 'GET /last HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n'
+
+  /** Another connection has one request that is never answered, and two more behind it. */
+  async function besideWaiting() {
+    const served: string[] = []
+    const { promise: arrived, resolve } = Promise.withResolvers<Socket>()
+    const answer = ({ url, socket }, outgoing) => {
+      served.push(url)
+      if (url === '/behind') resolve(socket)
+      if (url !== '/never') outgoing.end()
+    }
+    const bounds = { heapPerPipelinedBytes: heapLimit() / 3 }
+    const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answer, bounds)
+    open.push(server)
+    const { port } = server.bound
+    const other = connect(port, '127.0.0.1').on('error', () => undefined)
+    onTestFinished(() => void other.destroy())
+    other.write(get('/never') + get('/') + get('/behind'))
+    const waiting = await arrived
+    served.length = 0
+    return { port, served, waiting }
+  }
+
+  test('a connection that sends a fourth is closed, and none of its later requests runs', async () => {
+    const { port, served } = await besideWaiting()
+    await exchange(port, get('/1') + get('/2') + get('/3') + last).catch(() => undefined)
+    expect(served).toEqual(['/1', '/2'])
+  })
+
+  test('a request that has had its turn leaves room for the next', async () => {
+    const { port } = await besideWaiting()
+    const socket = connect(port, '127.0.0.1').setEncoding('utf8')
+    let answers = ''
+    socket.write(get('/1') + get('/2'))
+    for await (const text of socket) {
+      answers += text
+      if (answers.match(/200 OK/g)?.length === 2) socket.write(get('/3') + last)
+    }
+    expect(answers.match(/200 OK/g)).toHaveLength(4)
+  })
+
+  test('a closed connection leaves room for others', async () => {
+    const { port, waiting } = await besideWaiting()
+    await once(waiting.destroy(), 'close')
+    const answers = await exchange(port, get('/1') + get('/2') + get('/3') + last)
+    expect(answers.match(/200 OK/g)).toHaveLength(4)
+  })
 })
 
 describe('When a request is malformed, the server sends an application/problem+json error', () => {

@@ -2,15 +2,22 @@ import { createServer, type RequestListener, type Server } from 'node:http'
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Endpoint } from '@hearsay/memberlist'
-import { listen, systemClock } from '@hearsay/memberlist/internal'
+import { heapLimit, listen, systemClock } from '@hearsay/memberlist/internal'
 import { beginDelay, Servers } from 'hearsay/internal'
 import { httpLimits } from '../../../contract/limits.ts'
 import { Connections } from './connections.ts'
+import { PipelinedRequests } from './pipelined-requests.ts'
 import type { TlsGate } from './tls-gate.ts'
 import { answerUnreadable } from './unreadable.ts'
 import { EncodedConnection } from './utf8-url.ts'
 
-type Bound = 'connections' | 'headersMs' | 'requestMs' | 'stuckAnswerMs' | 'checkIntervalMs'
+type Bound =
+  | 'connections'
+  | 'headersMs'
+  | 'requestMs'
+  | 'stuckAnswerMs'
+  | 'heapPerPipelinedBytes'
+  | 'checkIntervalMs'
 
 /** `checkIntervalMs` is how often Node checks for requests that take too long. */
 const defaultBounds: Readonly<Record<Bound, number>> = { ...httpLimits, checkIntervalMs: 1_000 }
@@ -55,6 +62,7 @@ export class HttpServer implements AsyncDisposable {
     server.on('connection', (socket) => connections.opened(socket))
     if (tls !== undefined) putInFront(tls, server, connections, bounds.headersMs)
     server.on('clientError', parseErrorListener(server, connections))
+    const pipelined = new PipelinedRequests(heapLimit() / bounds.heapPerPipelinedBytes)
     server.on('request', (incoming, outgoing) => {
       if (incoming.socket instanceof EncodedConnection) {
         // This connection closes after its first response. Ignore further pipelined requests,
@@ -62,6 +70,7 @@ export class HttpServer implements AsyncDisposable {
         if (connections.latest(incoming.socket) !== undefined) return
         outgoing.setHeader('connection', 'close')
       }
+      if (!pipelined.admit(incoming.socket, outgoing)) return
       connections.began(incoming.socket, outgoing)
       answer(incoming, outgoing)
     })
