@@ -33,9 +33,11 @@ export const kvLimits = {
   /**
    * The maximum number of writes that are traced or are waiting for acknowledgements. Further such
    * writes are refused. As many conditional writes may wait for the other members' answers, and as
-   * many updates for their turn.
+   * many updates may be unfinished.
    */
   askedWrites: 16_384,
+  /** In a small heap, one update may be unfinished for each part of the heap that has this size. */
+  heapPerUpdateBytes: 32 * KiB,
   /**
    * For how long a member keeps asking the other members to confirm a write. This is also the
    * highest `timeoutMs` of a write.

@@ -1,5 +1,6 @@
 import {
   type Clock,
+  heapLimit,
   isBytes,
   onAbort,
   ownBuffer,
@@ -75,7 +76,12 @@ export class Updates {
     const options = checkedOptions(given)
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options
     const update = { key, change, options, timeoutMs, deadline: this.clock.now() + timeoutMs }
+    if (this.size >= Math.min(kvLimits.askedWrites, heapLimit() / kvLimits.heapPerUpdateBytes)) {
+      const text = `${this.size} updates are waiting; nothing changed. Try again in a moment.`
+      throw new KvError('ERR_KV_OVERLOAD', text, { waiting: this.size })
+    }
     const { turn, endTurn } = this.enqueue(key)
+    this.size++
     try {
       if (turn !== undefined) await this.within(update, turn, 'earlier updates of it were waiting')
       for (;;) {
@@ -86,6 +92,7 @@ export class Updates {
         await this.within(update, nextTurn, 'other writes kept changing it')
       }
     } finally {
+      this.size--
       endTurn()
     }
   }
@@ -118,17 +125,11 @@ export class Updates {
 
   /** `turn` is undefined if no earlier update of the key waits. `endTurn` may be called twice. */
   private enqueue(key: string): { turn: Promise<void> | undefined; endTurn: () => void } {
-    if (this.size >= kvLimits.askedWrites) {
-      const text = `${this.size} updates are waiting; nothing changed. Try again in a moment.`
-      throw new KvError('ERR_KV_OVERLOAD', text, { waiting: this.size })
-    }
     const queue = this.queues.getOrInsertComputed(key, () => new Set())
     const { promise, resolve: start } = Promise.withResolvers<void>()
     queue.add(start)
-    this.size++
     const endTurn = (): void => {
       if (!queue.delete(start)) return
-      this.size--
       const [first] = queue
       if (queue.size > 0) first()
       else this.queues.delete(key)

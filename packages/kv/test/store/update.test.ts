@@ -1,3 +1,4 @@
+import { heapLimit } from '@hearsay/memberlist/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { KvError, openGoExampleStore, openNativeStore } from '../../src/index.ts'
 import { kvLimits } from '../../src/limits.ts'
@@ -191,16 +192,19 @@ describe('An update', () => {
     expect([seen.lastIndexOf(false), read(store)]).toEqual([0, 'other'])
   })
 
-  it('is refused while too many others wait', async () => {
-    const store = await alone()
-    const usual = kvLimits.askedWrites
-    onTestFinished(() => void Object.assign(kvLimits, { askedWrites: usual }))
-    kvLimits.askedWrites = 2
-    const add = () => errorOf(store.update('key', async (entry) => addOne(entry)))
-    const outcomes = await Promise.all([add(), add(), add()])
-    expect(outcomes.map(({ code }) => code)).toEqual([undefined, undefined, 'ERR_KV_OVERLOAD'])
-    expect(`${(await add()).value}`).toBe('3')
-  })
+  it.for([{ askedWrites: 2 }, { heapPerUpdateBytes: heapLimit() / 2 }])(
+    'is refused while too many others wait, with the limit %o',
+    async (limit) => {
+      const store = await alone()
+      const usual = { ...kvLimits }
+      onTestFinished(() => void Object.assign(kvLimits, usual))
+      Object.assign(kvLimits, limit)
+      const add = () => errorOf(store.update('key', async (entry) => addOne(entry)))
+      const outcomes = await Promise.all([add(), add(), add()])
+      expect(outcomes.map(({ code }) => code)).toEqual([undefined, undefined, 'ERR_KV_OVERLOAD'])
+      expect(`${(await add()).value}`).toBe('3')
+    },
+  )
 })
 
 describe('An update in a cluster', { tags: 'slow' }, () => {
