@@ -1,10 +1,12 @@
 // @module-tag slow
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { connect, type Socket } from 'node:net'
+import { PassThrough } from 'node:stream'
 import { heapLimit } from '@hearsay/memberlist/internal'
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
 import { problemSchema } from '../../src/contract/schemas.ts'
+import { PipelinedRequests } from '../../src/daemon/http/server/pipelined-requests.ts'
 import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { apiOf } from '../fakes/api.ts'
 
@@ -151,14 +153,14 @@ describe('With room for three pipelined requests', () => {
   const get = (path) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`
   const last = 'GET /last HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n'
 
-  /** Another connection has one request that is never answered, and two more behind it. */
-  async function besideWaiting() {
+  /** Another connection has one request that is never answered, and `count` more behind it. */
+  async function besideWaiting(count = 2) {
     const served: string[] = []
     const { promise: arrived, resolve } = Promise.withResolvers<Socket>()
     const answer = ({ url, socket }, outgoing) => {
       served.push(url)
       if (url === '/behind') resolve(socket)
-      if (url !== '/never') outgoing.end()
+      if (!url.startsWith('/never')) outgoing.end()
     }
     const bounds = { heapPerPipelinedBytes: heapLimit() / 3 }
     const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, answer, bounds)
@@ -166,7 +168,7 @@ describe('With room for three pipelined requests', () => {
     const { port } = server.bound
     const other = connect(port, '127.0.0.1').on('error', () => undefined)
     onTestFinished(() => void other.destroy())
-    other.write(get('/never') + get('/') + get('/behind'))
+    other.write(get('/never') + get('/').repeat(count - 1) + get('/behind'))
     const waiting = await arrived
     served.length = 0
     return { port, served, waiting }
@@ -176,6 +178,18 @@ describe('With room for three pipelined requests', () => {
     const { port, served } = await besideWaiting()
     await exchange(port, get('/1') + get('/2') + get('/3') + last).catch(() => undefined)
     expect(served).toEqual(['/1', '/2'])
+  })
+
+  test('a connection may have one waiting request even if others have taken all the room', async () => {
+    const { port } = await besideWaiting(3)
+    const answers = await exchange(port, get('/1') + last)
+    expect(answers.match(/200 OK/g)).toHaveLength(2)
+  })
+
+  test('the ignored requests behind a URL with unescaped UTF-8 count too', async () => {
+    const { port, served } = await besideWaiting()
+    await exchange(port, get('/never/é') + get('/2') + get('/3')).catch(() => undefined)
+    expect(served).toEqual(['/never/%C3%A9'])
   })
 
   test('a request that has had its turn leaves room for the next', async () => {
@@ -195,6 +209,29 @@ describe('With room for three pipelined requests', () => {
     await once(waiting.destroy(), 'close')
     const answers = await exchange(port, get('/1') + get('/2') + get('/3') + last)
     expect(answers.match(/200 OK/g)).toHaveLength(4)
+  })
+})
+
+describe('The count of pipelined requests', () => {
+  const waitingResponse = () => Object.assign(new EventEmitter(), { socket: null })
+
+  test('does not fall twice for a response that gets its turn after its connection has closed', async () => {
+    const [pipelined, response] = [new PipelinedRequests(1), waitingResponse()]
+    const [closed, other] = [new PassThrough(), new PassThrough()]
+    pipelined.admit(closed, response)
+    await once(closed.destroy(), 'close')
+    response.emit('socket', closed)
+    const admit = () => pipelined.admit(other, waitingResponse())
+    expect([admit(), admit()]).toEqual([true, false])
+  })
+
+  test('adds only one listener to a connection, however many requests it sends', () => {
+    const [pipelined, socket] = [new PipelinedRequests(1), new PassThrough()]
+    for (const response of [waitingResponse(), waitingResponse()]) {
+      pipelined.admit(socket, response)
+      response.emit('socket', socket)
+    }
+    expect(socket.listenerCount('close')).toBe(1)
   })
 })
 

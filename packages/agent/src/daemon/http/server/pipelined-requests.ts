@@ -19,7 +19,9 @@ export class PipelinedRequests {
   admit(socket: Duplex, response: ServerResponse): boolean {
     // Node gives a response the socket once the earlier responses have been sent.
     if (response.socket !== null) return true
-    if (this.total >= this.max) socket.destroy()
+    // With TLS, a client can have its response before Node regards it as sent. The next request then
+    // waits although the client does not pipeline, so every connection has room for one.
+    if (this.total >= this.max && (this.counts.get(socket) ?? 0) > 0) socket.destroy()
     if (socket.destroyed) return false
     if (!this.counts.has(socket)) socket.once('close', () => this.closed(socket))
     this.add(socket, 1)

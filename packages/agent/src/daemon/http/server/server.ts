@@ -64,13 +64,13 @@ export class HttpServer implements AsyncDisposable {
     server.on('clientError', parseErrorListener(server, connections))
     const pipelined = new PipelinedRequests(heapLimit() / bounds.heapPerPipelinedBytes)
     server.on('request', (incoming, outgoing) => {
+      if (!pipelined.admit(incoming.socket, outgoing)) return
       if (incoming.socket instanceof EncodedConnection) {
         // This connection closes after its first response. Ignore further pipelined requests,
         // because they would take effect without getting a response.
         if (connections.latest(incoming.socket) !== undefined) return
         outgoing.setHeader('connection', 'close')
       }
-      if (!pipelined.admit(incoming.socket, outgoing)) return
       connections.began(incoming.socket, outgoing)
       answer(incoming, outgoing)
     })
