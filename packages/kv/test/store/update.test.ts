@@ -245,6 +245,18 @@ describe('An update in a cluster', { tags: 'slow' }, () => {
     expect([error.code, read(store)]).toEqual(['ERR_KV_ACKS', '1'])
   })
 
+  it('counts towards the limit while its write waits for confirmations', async () => {
+    const { cluster, store } = await joined(2)
+    const usual = { ...kvLimits }
+    onTestFinished(() => void Object.assign(kvLimits, usual))
+    kvLimits.heapPerUpdateBytes = heapLimit()
+    const first = store.update('key', addOne, { acks: 1 })
+    await cluster.until(() => read(store) === '1')
+    const second = await cluster.finish(errorOf(store.update('other', addOne)))
+    expect(second.code).toBe('ERR_KV_OVERLOAD')
+    await cluster.finish(first)
+  })
+
   it('gives a silent member only the rest of its timeout, and names that member', async () => {
     const { cluster, cut, store } = await joined(2)
     cut.add('host2')
