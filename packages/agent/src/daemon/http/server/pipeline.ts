@@ -25,6 +25,11 @@ export class Pipeline {
     this.turns = turns
     // Node resumes the socket after each request, so pause it again if the queue is still full.
     socket.on('resume', this.pauseIfFull)
+    // The limit on pipelined requests does not count closed connections, so their long queues would
+    // fill the heap. A short queue still runs, because a client may close without reading.
+    socket.once('close', () => {
+      if (this.waiting.length > maxWaiting) this.waiting.length = 0
+    })
   }
 
   /** @param start starts the request, which must later call `next` or `nextAfter` exactly once */
