@@ -67,7 +67,9 @@ function choicesOf<Choice extends string>(
 const faults = choicesOf('faults', FAULTS)
 const versions = choicesOf('versions', ['today', 'mixed', 'release'] as const)?.[0]
 const hasSlowLines = values['slow-lines']
-const mode = (['conditional', 'deploys'] as const).find((name) => values[name] === true)
+const modes = (['conditional', 'deploys'] as const).filter((name) => values[name] === true)
+if (modes.length > 1) refuse('--conditional cannot be combined with --deploys.')
+const mode = modes.at(0)
 if (mode !== undefined && (faults !== undefined || hasSlowLines === true))
   refuse(`--${mode} has its own faults, and takes neither --faults nor --slow-lines.`)
 const planOf = (seed: number): Plan =>
