@@ -7,6 +7,7 @@ import { temporaryFolder } from '../../support/index.ts'
 import { fixtureOf, releasesWith } from './stored.ts'
 import { expectLeases } from './stored-leases.ts'
 
+// Release 0.16 had no SQLite coordinator.
 it.each(releasesWith('sqlite.sql').filter((release) => release !== '0.16.0'))(
   'a SQLite file keeps the claims, leases, tokens and store identity that release %s wrote',
   async (release) => {

@@ -15,7 +15,8 @@ export const fixtureOf = (release: string, name: string) => join(FIXTURES, relea
 
 /**
  * The releases whose fixtures have this file. 0.2.0 has no identity record, 0.8.0 has tables without
- * a fillfactor, and 0.14.0 has no `given-key-ids.json`. The last release stands for today's formats.
+ * a fillfactor, and 0.14.0 has no `given-key-ids.json`. The last release is always listed, so that
+ * a test fails if its fixture is missing.
  */
 export function releasesWith(name: string): string[] {
   const older = readdirSync(FIXTURES).filter((release) => release !== LAST_RELEASE.version)

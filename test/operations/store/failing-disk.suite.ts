@@ -1,5 +1,5 @@
 // Makes each file operation of an opening, a repair or a write fail in turn, or kills the process there.
-// CI tries every operation only where one error hits an ordinary start, and `--all` does so everywhere.
+// CI tries every few operations for four pairs of a situation and a fault. `--all` tries every one.
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { installDebian, run, temporaryFolder } from '../../support/index.ts'
