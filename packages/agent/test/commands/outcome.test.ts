@@ -15,8 +15,11 @@ async function serverAt(listener) {
   const server = createServer(listener).listen(0, '127.0.0.1')
   onTestFinished(() => server.close().closeAllConnections())
   await once(server, 'listening')
-  return { at: `127.0.0.1:${server.address().port}`, server }
+  return { at: `127.0.0.1:${server.address().port}` }
 }
+
+/** Nothing listens on this port. A port that was only just freed could be given to another socket. */
+const CLOSED = '127.0.0.1:1'
 
 const drop = (request) => request.socket.destroy()
 const answer = (response, status, json) =>
@@ -47,9 +50,7 @@ describe.each([
   'keys add 4iEFn5+e60cyVDh8Nev1UA==',
 ])('`%s`', (line) => {
   test('says that the request was not sent if the connection is refused', async () => {
-    const { at, server } = await serverAt(drop)
-    await once(server.close(), 'close')
-    expect(await failureOf(line, at)).toMatchObject({
+    expect(await failureOf(line, CLOSED)).toMatchObject({
       code: 'ERR_UNREACHABLE',
       message: expect.stringContaining('was not sent'),
     })
