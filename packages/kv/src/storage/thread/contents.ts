@@ -23,7 +23,8 @@ export class Damage extends Error {}
 
 export function checkSequence(sequence: number, minSequence: number): void {
   if (sequence < minSequence) {
-    throw new Damage(`its last ${minSequence - sequence} writes are missing`)
+    const count = minSequence - sequence
+    throw new Damage(`its last ${count === 1 ? 'write is' : `${count} writes are`} missing`)
   }
 }
 
