@@ -162,14 +162,18 @@ describe('An update', () => {
     expect(read(store)).toBeUndefined()
   })
 
-  it('writes nothing if its change fires the signal', async () => {
+  it.for([
+    ['never ends', never],
+    ['returns a value', () => 'value'],
+    ['resolves with a value', async () => 'value'],
+  ])('writes nothing if its change fires the signal and %s', async ([, result]) => {
     const [store, aborter] = [await alone(), new AbortController()]
     const change = () => {
       aborter.abort()
-      return never()
+      return result()
     }
     const error = await errorOf(store.update('key', change, { signal: aborter.signal }))
-    expect(error.code).toBe('ERR_KV_ABORTED')
+    expect([error.code, read(store)]).toEqual(['ERR_KV_ABORTED', undefined])
   })
 
   it('times out without blocking the event loop if every attempt has a conflict', async () => {
