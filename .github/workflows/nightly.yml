@@ -32,4 +32,10 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
+      # The command's devDependencies are bundled into it, so users run them too.
+      - run: |
+          manifest=packages/agent/package.json
+          jq '.dependencies += .devDependencies | del(.devDependencies)' "$manifest" > moved.json
+          mv moved.json "$manifest"
+          npm install --package-lock-only --ignore-scripts --no-audit
       - run: npm audit --omit=dev
