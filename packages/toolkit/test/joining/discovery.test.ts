@@ -89,20 +89,19 @@ describe('the search for peers', () => {
   })
 
   it('counts a forgotten address again from its first answer', async () => {
-    const unreachable = [{ code: 'seeds-unreachable' }]
     let answer = 'b failed'
     const { search, started } = searching({ join: () => [answer] })
     await started
     search.forget('b')
-    expect(search.reasons()).not.toMatchObject(unreachable)
+    expect(search.reasons()).toMatchObject([{ code: 'not-listed' }])
     await vi.advanceTimersByTimeAsync(2_000)
-    expect(search.reasons()).not.toMatchObject(unreachable)
+    expect(search.reasons()).toMatchObject([{ code: 'not-listed' }])
     answer = 'b failed refusesKey'
     await vi.advanceTimersByTimeAsync(1_000)
     expect(search.refuser).toBe('b')
     answer = 'b failed'
     await vi.advanceTimersByTimeAsync(1_000)
-    expect(search.reasons()).toMatchObject(unreachable)
+    expect(search.reasons()).toMatchObject([{ code: 'seeds-unreachable' }])
   })
 
   it('reports a refusal of its key after the join only if the process is alone', async () => {

@@ -7,6 +7,7 @@ describe('a process whose service mesh sidecar starts late', () => {
     const { world, all } = await deploy(2)
     await all[0].cluster.map('m').set('key', 1)
     expect(await all[0].cluster.claim('nightly', anHour)).toBe(true)
+    // A pod that starts sooner learns of a member over UDP, and warns about its link port instead.
     await world.advance(5_000)
     const pod = world.start(options)
     const machines = [...all, pod].map(({ machine }) => machine)

@@ -36,7 +36,7 @@ it('importing the package loads only three small files', () => {
   )
 })
 
-it('the toolkit neither loads nor requires a package of others', () => {
+it('the toolkit neither loads nor requires a third-party package', () => {
   const door = join(packages, 'kv/src/internal.ts')
   const loaded = loadedWith(join(packages, 'toolkit/src/start-on-nodejs.ts'), loadedWith(door))
   expect(loaded).toContain(join(packages, 'memberlist/src/index.ts'))
