@@ -82,15 +82,15 @@ describe('a lease holder', () => {
     })
 
   it.each(places)(
-    'keeps its lock while its event loop repeatedly blocks for 2.5 s (%i processes, holder %i)',
+    'keeps a lease of 6 s while its event loop repeatedly blocks for 2.5 s (%i processes, holder %i)',
     { tags: 'simulation' },
     async (count, index) => {
-      const { all } = await deploy(count)
+      const { all } = await deploy(count, { leaseMs: 6_000 })
       expect(await codeOf(busyLock(all[index], 2_500))).toBe('held')
     },
   )
 
-  it('keeps a lease of 6 s while its event loop repeatedly blocks for 2.5 s', async () => {
+  it("keeps a coordinator's lease of 6 s while its event loop repeatedly blocks for 2.5 s", async () => {
     const { world } = await deploy(0)
     const holder = await world.join({ coordinator: world.coordinator(6_000) })
     expect(await codeOf(busyLock(holder, 2_500))).toBe('held')

@@ -152,7 +152,7 @@ describe('a lease holder that exits', () => {
     cutLinks(holder)
     await holder.exit(1_500)
     const endedAt = world.now
-    expect((await ran) - endedAt).toBeGreaterThanOrEqual(1_000)
+    expect((await ran) - endedAt).toBeGreaterThanOrEqual(5_000)
     expect((await ran) - endedAt).toBeLessThan(9_000)
   })
 

@@ -3,6 +3,9 @@ import { variants } from '../../../../test/support/variants.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { anHour, deploy, deployWithCoordinator, untilAborted, winners } from './support.ts'
 
+/** A step of 2.4 s takes 40% of this lease. With the default lease, it would be too easy. */
+const shortLease = { leaseMs: 6_000 }
+
 /** Works in synchronous steps with one turn of the event loop between them. Returns what ends it. */
 function workInSteps(process: VirtualProcess, stepMs: number) {
   let isOver = false
@@ -38,7 +41,7 @@ it.each([0, 1])(
   "a lock holder keeps its lease when process %i leaves, although the holder's event loop repeatedly blocks for 2.4 s",
   { tags: 'simulation' },
   async (index) => {
-    const { world, all } = await deploy(7)
+    const { world, all } = await deploy(7, shortLease)
     const isAborted = await all[6].cluster.lock('batch', async ({ signal }) => {
       const stop = workInSteps(all[6], 2_400)
       await world.advance(3_000)
@@ -126,7 +129,7 @@ describe.each(PLACES)('in a cluster of %i, process %i', (count, index) => {
   it('gets and keeps a lock while its event loop repeatedly blocks for 2.4 s', {
     tags: 'simulation',
   }, async () => {
-    const { world, all } = await deploy(count)
+    const { world, all } = await deploy(count, shortLease)
     const end = workInSteps(all[index], 2_400)
     await all[index].turn()
     const work = ({ signal }) => world.advance(20_000).then(() => signal.aborted)
@@ -259,7 +262,7 @@ describe.each([
     `a lock holder keeps its lease while its event loop repeatedly blocks for ${stepMs} ms (deploy delayed by %i ms)`,
     { tags: 'simulation' },
     async (delayMs) => {
-      const { world, all } = await deployWithCoordinator(count)
+      const { world, all } = await deployWithCoordinator(count, shortLease, shortLease.leaseMs)
       const isAborted = await all[1].cluster.lock('batch', async ({ signal }) => {
         const stop = workInSteps(all[1], stepMs)
         await world.advance(stepMs + delayMs)
@@ -277,7 +280,7 @@ it.each(variants([2_500, 1_900], [2_300, 200], [2_300, 400], [2_500, 1_000]))(
   'a lock holder keeps its lease if steps of %i ms follow a step of %i ms',
   { tags: 'simulation' },
   async (longMs, firstMs) => {
-    const { world, all } = await deploy(4)
+    const { world, all } = await deploy(4, shortLease)
     world.network.change({ delayMs: [1, 2] })
     const holder = all[1]
     for (const earlierMs of [110, 260]) {
@@ -322,7 +325,7 @@ it.each(variants([5, 2_400], [3, 1_900], [4, 1_900], [5, 1_900]))(
   'most of %i hosts keep their locks in steps of %i ms, while claims go on and a host is added and removed',
   { tags: 'simulation' },
   async (count, stepMs) => {
-    const { world, all } = await deploy(count)
+    const { world, all } = await deploy(count, shortLease)
     world.network.change({ delayMs: [1, 3] })
     const busy = all.slice(Math.floor(count / 2))
     let claims = 0
