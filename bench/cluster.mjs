@@ -8,7 +8,7 @@ import { Process } from './support/process.mjs'
 import { median, progress, Report, readFlags, whole } from './support/report.mjs'
 
 const flags = readFlags('Many members join at once', {
-  members: [200, 'members, the seed included'],
+  members: [100, 'members, the seed included'],
   turns: [3, 'runs of each kind; one fewer for the cases under stress'],
   state: [256, 'KiB of user state in the second case'],
   rest: [10, 'seconds at rest, after the last run of the first case'],
