@@ -93,7 +93,7 @@ export interface HandlerOptions {
 interface Registration {
   readonly responder: Responder
   readonly queue: HandlerQueue | undefined
-  readonly serves: HandlerOptions['serves']
+  readonly serves: (member: string) => boolean
 }
 
 /** Sends this process's requests, and passes incoming requests to its handlers. */
@@ -131,7 +131,6 @@ export class Requests {
       return threw(error)
     }
     const responder: Responder = (request, context) => {
-      if (options?.serves?.(context.from) === false) return NOT_OWNER
       try {
         const data = decodeOne(request)
         if (!accepts(data)) return this.refuse()
@@ -319,7 +318,7 @@ export class Requests {
   private register(
     name: string,
     responder: Responder,
-    { isSliced = false, serves }: HandlerOptions = {},
+    { isSliced = false, serves = () => true }: HandlerOptions = {},
   ): () => boolean {
     const { handlers } = this
     // Reuse the queue when a handler is replaced, so that waiting requests keep their order.
@@ -396,11 +395,9 @@ export class Requests {
     caller: Caller,
   ): ReturnType<Responder> {
     const registration = this.handlers.get(handler)
-    const queue = registration?.queue
     // A refusal must not wait in the queue, because the process may exit before the next slice.
-    if (queue === undefined || registration?.serves?.(caller.from) === false) {
-      return this.call(handler, key, content, caller)
-    }
+    const queue = registration?.serves(caller.from) ? registration.queue : undefined
+    if (queue === undefined) return this.call(handler, key, content, caller)
     return queue.respond(content, caller, (kept) => this.call(handler, key, kept, caller))
   }
 
@@ -414,8 +411,10 @@ export class Requests {
     content: Content,
     caller: Caller,
   ): ReturnType<Responder> {
-    const responder = this.handlers.get(handler)?.responder
-    if (responder === undefined) return NO_HANDLER
+    const registration = this.handlers.get(handler)
+    if (registration === undefined) return NO_HANDLER
+    const { responder, serves } = registration
+    if (!serves(caller.from)) return NOT_OWNER
     if (key !== undefined && !this.host.owns(key, handler)) return NOT_OWNER
     return detached(() => responder(content, caller))
   }
