@@ -13,8 +13,11 @@ const QUOTE = 0x22
 /** The start of the keys in which the toolkit keeps its own records, such as the runs of jobs. */
 const recordsPrefix = 'hearsay%3A'
 
-/** The fingerprint that each key should have. The values of a large backup would not fit in memory. */
-export type Fingerprints = ReadonlyMap<string, string>
+/**
+ * What each key should hold: a value that does not expire, or the fingerprint of an entry. The
+ * values of a large backup would not fit in memory.
+ */
+export type Wanted = ReadonlyMap<string, Buffer | string>
 
 export interface Differences {
   /** The wanted keys that the store lacks. */
@@ -27,20 +30,25 @@ export interface Differences {
   readonly quoted: string[]
 }
 
-export function fingerprint({ value, expiresAt }: Omit<ExportEntry, 'key'>): string {
+export function fingerprint({ value, expiresAt }: ExportEntry): string {
   const digest = hash('sha256', value, 'base64')
   return expiresAt === undefined ? digest : `${digest} ${Date.parse(expiresAt)}`
 }
 
-function hasExpiry(fingerprint = ''): boolean {
-  return fingerprint.includes(' ')
+function hasExpiry(wanted: Buffer | string | undefined): boolean {
+  return typeof wanted === 'string' && wanted.includes(' ')
+}
+
+function matches(entry: ExportEntry, wanted: Buffer | string): boolean {
+  if (typeof wanted === 'string') return wanted === fingerprint(entry)
+  return entry.expiresAt === undefined && wanted.equals(entry.value)
 }
 
 /** @throws CommandFailure if the agent may lack keys, since the differences would then be wrong */
 export async function compare(
   client: ApiClient,
   prefix: string,
-  wanted: Fingerprints,
+  wanted: Wanted,
 ): Promise<Differences> {
   const missing = new Set(wanted.keys())
   const changed: string[] = []
@@ -51,9 +59,10 @@ export async function compare(
       const entry = decodeEntry(line)
       const { key, value } = entry
       missing.delete(key)
-      if (!wanted.has(key)) {
+      const goal = wanted.get(key)
+      if (goal === undefined) {
         if (!key.startsWith(recordsPrefix)) extra.push(key)
-      } else if (wanted.get(key) !== fingerprint(entry)) {
+      } else if (!matches(entry, goal)) {
         changed.push(key)
         if (isQuoted(value)) quoted.push(key)
       }
@@ -74,7 +83,7 @@ export function isQuoted(value: Uint8Array): boolean {
 export async function verify(
   client: ApiClient,
   prefix: string,
-  wanted: Fingerprints,
+  wanted: Wanted,
   prune: boolean,
 ): Promise<void> {
   const { added, changed, extra } = await compare(client, prefix, wanted)

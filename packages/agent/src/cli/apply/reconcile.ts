@@ -8,7 +8,7 @@ import { withProgress } from '../../output/progress.ts'
 import type { ProcessIo } from '../../output/streams.ts'
 import { withOutcome } from '../backup/common.ts'
 import type { ApiClient } from '../client/api-client.ts'
-import { change, compare, type Differences, type Fingerprints, verify } from './changes.ts'
+import { change, compare, type Differences, verify, type Wanted } from './changes.ts'
 import { agentLines, catchUp, confirm, unsyncedWarning } from './sync.ts'
 
 export const dryRunFlag = toggle('print what would change, and change nothing')
@@ -26,7 +26,7 @@ interface Options {
 }
 
 export interface Goal {
-  readonly wanted: Fingerprints
+  readonly wanted: Wanted
   /** Yields the entries of the keys that are due to be written, as lines of an export. */
   readonly lines: (isDue: (key: string) => boolean) => AsyncIterable<string[]>
   /** Is called before the first change, and may throw to prevent it. */

@@ -5,7 +5,7 @@ import { pathOperand } from '../../configuration/path.ts'
 import { entryLine } from '../../contract/export-format.ts'
 import { CommandFailure, exitCodes, usageFailure } from '../../failure.ts'
 import { printable } from '../../output/printable.ts'
-import { type Differences, fingerprint, isQuoted } from '../apply/changes.ts'
+import { type Differences, isQuoted } from '../apply/changes.ts'
 import {
   checkSeparator,
   dryRunFlag,
@@ -71,13 +71,11 @@ const textWarning =
   "Warning: with --kv go-example, strings are stored as text even in an application's map."
 
 function goalOf(settings: Settings): Goal {
-  const entries = [...settings].map(([key, value]) => ({ key, value, expiresAt: undefined }))
+  const lineOf = ([key, value]: [string, Buffer]): string =>
+    entryLine({ key, value, expiresAt: undefined }).trimEnd()
   return {
-    wanted: new Map(entries.map((entry) => [entry.key, fingerprint(entry)])),
-    lines: (isDue) =>
-      Readable.from([
-        entries.flatMap((entry) => (isDue(entry.key) ? entryLine(entry).trimEnd() : [])),
-      ]),
+    wanted: settings,
+    lines: (isDue) => Readable.from([[...settings].filter(([key]) => isDue(key)).map(lineOf)]),
   }
 }
 
