@@ -2,6 +2,7 @@
 // 20 ms to 500 ms, which would otherwise take the step past the 2.5 s that a lease allows.
 import { expect, it } from 'vitest'
 import { createNetwork, startMember } from '../support/index.ts'
+import { variants } from '../support/variants.ts'
 
 it('only one host wins a claim or holds a lock when the event loops of all three hosts block at the same time', async () => {
   const network = await createNetwork()
@@ -35,7 +36,7 @@ it('only one host wins a claim or holds a lock when the event loops of all three
   }
 })
 
-it.for([0, 1])(
+it.for(variants(0, 1))(
   'host %i keeps its lock while it blocks its event loop for 2.3 s at a time',
   async (index) => {
     const network = await createNetwork()

@@ -6,13 +6,15 @@ import { join } from 'node:path'
 import { UdpTcpTransport } from '@hearsay/memberlist'
 import { Serf } from '@hearsay/serf'
 import { defer, eventually, temporaryFolder } from '../../support/index.ts'
-import { variants } from '../../support/variants.ts'
+import { IS_ALL } from '../../support/variants.ts'
 import { clusterTest } from '../interop/support/cluster.ts'
 import { installSerf } from '../interop/support/go.ts'
 import { debianSerf, SerfAgent } from './serf-agent.ts'
 
 const SERF_RELEASE = 'v0.11.0'
-const newestSerf = await installSerf(SERF_RELEASE)
+// The newest release has to be compiled, so only `--all` uses it.
+const newestSerf = IS_ALL ? await installSerf(SERF_RELEASE) : undefined
+const programs = { Debian: debianSerf, ...(newestSerf && { [SERF_RELEASE]: newestSerf }) }
 const [OLD, NEW] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)]
 const base64 = (key) => Buffer.from(key).toString('base64')
 const loopback = { host: '127.0.0.1', port: 0 }
@@ -42,7 +44,7 @@ function keyringFile() {
   return { path, read: () => JSON.parse(readFileSync(path, 'utf8')) }
 }
 
-for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', debianSerf])) {
+for (const [release, path] of Object.entries(programs)) {
   const test = (name, body) => clusterTest(`Serf ${release}: ${name}`, body)
   const start = (cluster, ...given) => SerfAgent.startAt(path, cluster, ...given)
 
@@ -192,18 +194,20 @@ for (const [release, path] of variants([SERF_RELEASE, newestSerf], ['Debian', de
   })
 }
 
-clusterTest(
-  'force-leave from Node marks a failed member as left in Serf, and makes our agent forget it',
-  async (cluster) => {
-    cluster.expectFailures()
-    const go = await SerfAgent.startAt(newestSerf, cluster, 'go')
-    const [ours, failing] = [await member('ours', go), await member('failing', go)]
-    const agent = await cluster.agent('agent', '--serf', '--join', go.address)
-    await agent.printed(/"event":"join","member":\{"name":"failing"/)
-    await failing.shutdown()
-    await agent.printed(/"event":"fail"/)
-    await ours.forceLeave('failing')
-    await go.printed(/EventMemberLeave.* failing/)
-    await agent.printed(/"event":"forget"/)
-  },
-)
+if (newestSerf !== undefined) {
+  clusterTest(
+    'force-leave from Node marks a failed member as left in Serf, and makes our agent forget it',
+    async (cluster) => {
+      cluster.expectFailures()
+      const go = await SerfAgent.startAt(newestSerf, cluster, 'go')
+      const [ours, failing] = [await member('ours', go), await member('failing', go)]
+      const agent = await cluster.agent('agent', '--serf', '--join', go.address)
+      await agent.printed(/"event":"join","member":\{"name":"failing"/)
+      await failing.shutdown()
+      await agent.printed(/"event":"fail"/)
+      await ours.forceLeave('failing')
+      await go.printed(/EventMemberLeave.* failing/)
+      await agent.printed(/"event":"forget"/)
+    },
+  )
+}

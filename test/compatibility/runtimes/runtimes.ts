@@ -1,6 +1,7 @@
 // Every runtime that hearsay supports. Bun and Deno come from the packages of their makers.
 import { join } from 'node:path'
 import { type Environment, type Host, installNpm, Process } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 
 /** Keeps Bun and Deno from calling their makers. */
 export const QUIET = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1' }
@@ -29,7 +30,7 @@ const older = {
 const nodeFlags = { Node: [], 'Node without frames': ['--no-async-context-frame'] }
 
 export type Runtime = keyof typeof nodeFlags | keyof typeof runtimes | keyof typeof older
-export const RUNTIMES: Runtime[] = ['Node', 'Node without frames', 'Bun', 'Deno']
+export const RUNTIMES: Runtime[] = variants('Node', 'Node without frames', 'Bun', 'Deno')
 
 /** The command that runs a file there. */
 export async function commandOf(runtime: Runtime): Promise<string[]> {

@@ -1,4 +1,4 @@
-// MySQL, MariaDB and MongoDB, as `write-database-fixtures.ts` dumps them and `databases.suite.ts` loads them.
+// MySQL, MariaDB and MongoDB, as `write-database-fixtures.ts` dumps them and `databases.slow.suite.ts` loads them.
 import { BSON, type Document } from 'mongodb'
 import { LocalMongodb, withDatabase } from '../../guarantees/coordinators/local-mongodb.ts'
 import { type Flavour, LocalMysql } from '../../guarantees/coordinators/local-mysql.ts'

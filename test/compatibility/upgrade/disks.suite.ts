@@ -33,7 +33,7 @@ import {
   until,
 } from '../../support/index.ts'
 import { isIsolated } from '../../support/isolation.ts'
-import { IS_ALL, variants } from '../../support/variants.ts'
+import { IS_ALL, slowIt, variants } from '../../support/variants.ts'
 import { buildLastRelease } from './release.ts'
 
 const MIB = 1_048_576
@@ -110,7 +110,7 @@ describe("A store's directory", () => {
     expect(await head.call('read', directory)).toEqual(intact(entries))
   })
 
-  it.skipIf(!isIsolated).each(variants(100, 33_800))(
+  it.skipIf(!isIsolated).each(IS_ALL ? [100, 33_800] : [])(
     'is only read while the disk lacks room, and migrates with the room that it asks for (values of %i bytes)',
     async (bytes) => {
       const [[last, head], disk] = [await startUsers(), temporaryFolder()]
@@ -166,7 +166,7 @@ describe("A store's directory", () => {
     },
   )
 
-  it('gives no less after damage than the last release saves from it', async () => {
+  slowIt('gives no less after damage than the last release saves from it', async () => {
     const [[last, head], original] = [await startUsers(), temporaryFolder()]
     // A value begins with the number of its write.
     const changes = await fc.sample(fc.tuple(fc.nat(299), fc.nat(4)), { numRuns: 1_800, seed: 1 })
@@ -192,7 +192,7 @@ describe("A store's directory", () => {
       maxLength: 2,
       selector: ([, name]) => name,
     })
-    for (const faults of await fc.sample(damages, { numRuns: IS_ALL ? 80 : 15, seed: 1 })) {
+    for (const faults of await fc.sample(damages, { numRuns: 80, seed: 1 })) {
       const directory = copyOf(original)
       for (const [how, name, at] of faults) harm(join(directory, name), how, at)
       const theirs = await last.call('read', copyOf(directory))

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { createNetwork, eventually, root, startMember } from '../../support/index.ts'
+import { slowIt } from '../../support/variants.ts'
 import { buildLastRelease } from './release.ts'
 
 /** Gives the process functions that count each key once, in a limiter and in Nest's throttler. */
@@ -89,48 +90,53 @@ function prepareFlexible(cluster, checkout) {
   }
 }
 
-it('a rate limiter can reset and block keys in a cluster where one process runs the last release', async () => {
-  const [network, checkout] = await Promise.all([createNetwork(), buildLastRelease()])
-  const hosts = network.publish(network.hosts(3))
-  const all = []
-  for (const from of [checkout, root, root]) {
-    all.push(await startMember({ host: hosts[all.length], checkout: from }))
-    await all.at(-1).run(prepareFlexible, from)
-  }
-  const [old, current, third] = all
-  const each = (member, ...args) => member.run((_, given) => globalThis.each(...given), args)
-  // On a busy machine, a read that waits for 50 ms is answered by the caller.
-  const expectCount = async (count: number, members = all) => {
-    for (const member of members) {
-      await eventually('the count', async () => expect(await each(member, 'get')).toEqual([count]))
+slowIt(
+  'a rate limiter can reset and block keys in a cluster where one process runs the last release',
+  async () => {
+    const [network, checkout] = await Promise.all([createNetwork(), buildLastRelease()])
+    const hosts = network.publish(network.hosts(3))
+    const all = []
+    for (const from of [checkout, root, root]) {
+      all.push(await startMember({ host: hosts[all.length], checkout: from }))
+      await all.at(-1).run(prepareFlexible, from)
     }
-  }
-  for (const [one, other] of [
-    [old, current],
-    [current, old],
-  ]) {
-    await each(one, 'block', 600)
-    await expectCount(6)
-    await each(other, 'delete')
-    await expectCount(0)
-  }
+    const [old, current, third] = all
+    const each = (member, ...args) => member.run((_, given) => globalThis.each(...given), args)
+    // On a busy machine, a read that waits for 50 ms is answered by the caller.
+    const expectCount = async (count: number, members = all) => {
+      for (const member of members) {
+        await eventually('the count', async () =>
+          expect(await each(member, 'get')).toEqual([count]),
+        )
+      }
+    }
+    for (const [one, other] of [
+      [old, current],
+      [current, old],
+    ]) {
+      await each(one, 'block', 600)
+      await expectCount(6)
+      await each(other, 'delete')
+      await expectCount(0)
+    }
 
-  // Both releases announce these calls to each other.
-  const stalled = third.run(() => {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
-  })
-  await each(old, 'penalty', 1)
-  await each(current, 'penalty', 1)
-  await stalled
-  await expectCount(2)
-  expect(await Promise.all(all.map((member) => member.run((c) => c.stats().malformed)))).toEqual([
-    0, 0, 0,
-  ])
+    // Both releases announce these calls to each other.
+    const stalled = third.run(() => {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
+    })
+    await each(old, 'penalty', 1)
+    await each(current, 'penalty', 1)
+    await stalled
+    await expectCount(2)
+    expect(await Promise.all(all.map((member) => member.run((c) => c.stats().malformed)))).toEqual([
+      0, 0, 0,
+    ])
 
-  // Each release gives the other what it has seen of the keys that a crashed process counted.
-  await third.kill()
-  await eventually('the failure', async () => {
-    for (const member of [old, current]) expect(await member.run((c) => c.members.length)).toBe(2)
-  })
-  await expectCount(2, [old, current])
-})
+    // Each release gives the other what it has seen of the keys that a crashed process counted.
+    await third.kill()
+    await eventually('the failure', async () => {
+      for (const member of [old, current]) expect(await member.run((c) => c.members.length)).toBe(2)
+    })
+    await expectCount(2, [old, current])
+  },
+)

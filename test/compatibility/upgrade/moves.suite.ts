@@ -8,7 +8,7 @@ import {
   startPostgres,
   temporaryFolder,
 } from '../../support/index.ts'
-import { variants } from '../../support/variants.ts'
+import { slowIt, variants } from '../../support/variants.ts'
 import { buildLastRelease } from './release.ts'
 
 let checkout: string
@@ -53,10 +53,12 @@ describe('on several hosts, a deploy from the vote of 0.16', () => {
     return { network, newHost, live }
   }
 
-  it.for([
-    ['a claim', (cluster) => cluster.claim('report', { ttlMs: 600_000, timeoutMs: 60_000 })],
-    ['a lock', (cluster) => cluster.lock('ledger', () => true, { timeoutMs: 60_000 })],
-  ] as const)('halts at its first new process if an old one has taken %s', async ([, use]) => {
+  it.for(
+    variants(
+      ['a claim', (cluster) => cluster.claim('report', { ttlMs: 600_000, timeoutMs: 60_000 })],
+      ['a lock', (cluster) => cluster.lock('ledger', () => true, { timeoutMs: 60_000 })],
+    ),
+  )('halts at its first new process if an old one has taken %s', async ([, use]) => {
     const { newHost, live } = await startVoters()
     expect(await live[1].run(use)).toBe(true)
     const fresh = new Member({ host: newHost() })
@@ -67,17 +69,20 @@ describe('on several hosts, a deploy from the vote of 0.16', () => {
     expect([await winnersOf(live, 'after'), await live[0].run(lock)]).toEqual([1, 'ran'])
   })
 
-  it('does not stop the vote if a new process meets the old ones only after `joinCluster` has resolved', async () => {
-    const { network, newHost, live } = await startVoters()
-    const host = newHost()
-    host.drop(`ip saddr != ${network.gateway}`)
-    const fresh = await startMember({ host, env: network.sharedDefaultFile })
-    await fresh.printed('is still joining')
-    host.heal()
-    await untilTogether([...live, fresh])
-    expect([await winnersOf(live, 'job'), await live[0].run(lock)]).toEqual([1, 'ran'])
-    for (const each of live) await expect.poll(() => each.run(codesOf)).toEqual([])
-  })
+  slowIt(
+    'does not stop the vote if a new process meets the old ones only after `joinCluster` has resolved',
+    async () => {
+      const { network, newHost, live } = await startVoters()
+      const host = newHost()
+      host.drop(`ip saddr != ${network.gateway}`)
+      const fresh = await startMember({ host, env: network.sharedDefaultFile })
+      await fresh.printed('is still joining')
+      host.heal()
+      await untilTogether([...live, fresh])
+      expect([await winnersOf(live, 'job'), await live[0].run(lock)]).toEqual([1, 'ran'])
+      for (const each of live) await expect.poll(() => each.run(codesOf)).toEqual([])
+    },
+  )
 
   it('keeps all claims if a coordinator is added on 0.16 first', async () => {
     const { network, newHost, live } = await startVoters()
@@ -96,7 +101,7 @@ describe('on several hosts, a deploy from the vote of 0.16', () => {
     for (const each of live) await expect.poll(() => each.run(codesOf)).toEqual([])
   })
 
-  it('needs no coordinator if the program uses no claims or locks', async () => {
+  slowIt('needs no coordinator if the program uses no claims or locks', async () => {
     const { newHost, live } = await startVoters()
     let writes = 0
     const check = async () => {
@@ -111,11 +116,14 @@ describe('on several hosts, a deploy from the vote of 0.16', () => {
   })
 })
 
-it.for([
-  ['the vote of 0.16', 'the file'],
-  ['the file', 'the vote of 0.16'],
-  ...variants(['the file', 'PostgreSQL'], ['PostgreSQL', 'the file']),
-])(
+it.for(
+  variants(
+    ['the vote of 0.16', 'the file'],
+    ['the file', 'the vote of 0.16'],
+    ['the file', 'PostgreSQL'],
+    ['PostgreSQL', 'the file'],
+  ),
+)(
   'on one host, a rolling deploy from %s to %s grants nothing in the new store until the last old process has ended',
   async ([from, to]) => {
     const usesPostgres = [from, to].includes('PostgreSQL')

@@ -12,17 +12,21 @@ import {
   startPostgres,
   temporaryFolder,
 } from '../../support/index.ts'
+import { IS_ALL, slowIt } from '../../support/variants.ts'
 import { buildLastRelease } from './release.ts'
 import { type Access, fixtureOf, KEYS, LEASES_PATH, readRecord, releasesWith } from './stored.ts'
 import { expectLeases } from './stored-leases.ts'
 
 let kubernetes: Awaited<ReturnType<typeof startKubernetes>>
 beforeAll(async () => {
-  kubernetes = await startKubernetes('127.0.0.1')
+  if (IS_ALL) kubernetes = await startKubernetes('127.0.0.1')
 })
 
+// The release 0.15.0 has the files of 0.16.0, and the tables of 0.14.0.
+const releases = releasesWith('keys.ndjson').filter((release) => IS_ALL || release !== '0.15.0')
+
 // The releases take turns, since the fixtures and the servers have fixed ports.
-describe.each(releasesWith('keys.ndjson'))('With data written by release %s,', (release) => {
+describe.each(releases)('With data written by release %s,', (release) => {
   const fixture = (name: string) => fixtureOf(release, name)
   const read = (name: string) => readFileSync(fixture(name), 'utf8')
 
@@ -83,7 +87,7 @@ describe.each(releasesWith('keys.ndjson'))('With data written by release %s,', (
     expect(await holder.call('tryLock', 'released')).toBeGreaterThan(BigInt(token as string))
   })
 
-  it.concurrent('Kubernetes Lease objects keep their claims, leases and store identity', async () => {
+  slowIt('Kubernetes Lease objects keep their claims, leases and store identity', async () => {
     const { access, admin } = kubernetes
     await admin('DELETE', LEASES_PATH)
     for (const lease of JSON.parse(read('leases.json'))) {

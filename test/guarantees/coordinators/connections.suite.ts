@@ -5,6 +5,7 @@ import { postgres } from 'hearsay/postgres'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { findPostgres, type LocalPostgres } from '../../../scripts/testing/local-postgres.ts'
 import { defer, Process, root, startPostgres } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 import { PASSWORD, startPgbouncer, urlAt, ways } from './pgbouncer.ts'
 import { connect, job, never, openClient, sql, unique } from './support.ts'
 
@@ -94,12 +95,14 @@ describe.each(ways)('the PostgreSQL coordinator, connected %s,', (way) => {
     expect(await renewal).toEqual([true])
   })
 
-  it.each([
-    ['runs out of work', ''],
-    ['calls process.exit', 'process.exit()'],
-    ['gets SIGTERM', 'process.kill(process.pid); setInterval(() => {}, 1000)'],
-    ['throws', 'throw new Error()'],
-  ])('removes a script from the members table when the script %s', async (_, ending) => {
+  it.each(
+    variants(
+      ['calls process.exit', 'process.exit()'],
+      ['runs out of work', ''],
+      ['gets SIGTERM', 'process.kill(process.pid); setInterval(() => {}, 1000)'],
+      ['throws', 'throw new Error()'],
+    ),
+  )('removes a script from the members table when the script %s', async (_, ending) => {
     const app = unique()
     const program = `import { joinCluster } from 'hearsay'
       const cluster = await joinCluster({ logger: false })

@@ -79,8 +79,10 @@ it('the PostgreSQL coordinator backs off from a server that is down or refuses t
   })
 })
 
-it('the PostgreSQL coordinator keeps its tables through a drizzle-kit push, or warns that they were dropped', async () =>
-  checkDrizzlePush('postgresql', await server.newDatabase()))
+slowIt(
+  'the PostgreSQL coordinator keeps its tables through a drizzle-kit push, or warns that they were dropped',
+  async () => checkDrizzlePush('postgresql', await server.newDatabase()),
+)
 
 const codesOf = (member: Member) =>
   member.run((cluster) => cluster.health().reasons.map(({ code }) => code))

@@ -3,7 +3,7 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type Member, startMember, temporaryFolder } from '../../support/index.ts'
-import { variants } from '../../support/variants.ts'
+import { slowIt, variants } from '../../support/variants.ts'
 import { unique } from './support.ts'
 
 const LEASE_MS = 8_000
@@ -99,7 +99,7 @@ describe.for(variants('default', 'named'))('with the %s file,', (kind) => {
     expect(holder.stderr + next.stderr).toContain('jobs that were claimed can run again')
   })
 
-  it('a holder keeps its lock through steps of 2.5 s while other processes flood the file', async () => {
+  slowIt('a holder keeps its lock through steps of 2.5 s while other processes flood the file', async () => {
     const [holder, ...others] = await createApplication(kind).start(3)
     await holder.run(hold)
     for (const each of others) {

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { type Program, startProgram } from '../../support/index.ts'
+import { IS_ALL } from '../../support/variants.ts'
 
-const MEMBERS = 12
+const MEMBERS = IS_ALL ? 12 : 6
 const PUBLISHERS = 3
 const MESSAGES = 3_000
 const PUBLISHING_MS = 8_000

@@ -1,11 +1,12 @@
 import type { Cluster } from '../../../packages/toolkit/src/index.ts'
 import type { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
 import type { VirtualProcess } from '../../../packages/toolkit/src/testing/virtual-process.ts'
+import { variants } from '../../support/variants.ts'
 import type { Setting } from './promises.ts'
 
 const LINK_PORT = 8946
 
-export const STORES = ['the default store', 'the test coordinator']
+export const STORES = variants('the default store', 'the test coordinator')
 
 /** What the host of a process is doing when a row of the table begins. */
 export interface HostState {

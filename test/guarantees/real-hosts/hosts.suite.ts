@@ -10,8 +10,8 @@ import { World } from './world.ts'
 const isStrict = process.env.STRICT === '1'
 
 /** Further variants of other scenarios, and one that needs many thousands of claims. */
-const SLOW = /with a minimum$|^every advertised address|^many live claims/
-const scenarios = Object.entries({ ...once, ...platforms }).filter(
+const SLOW = /with a minimum$|advertised address|^many live claims/
+const scenarios = Object.entries({ ...once, ...(IS_ALL && platforms) }).filter(
   ([name]) => IS_ALL || !SLOW.test(name),
 )
 

@@ -1,15 +1,11 @@
 // MySQL, MariaDB and MongoDB: what releases stored, and the last release's processes beside today's.
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { IS_ALL, slowIt } from '../../support/variants.ts'
 import { type Database, engines, JOB_RUN, startHolder } from './databases.ts'
 import { buildLastRelease } from './release.ts'
 import { CLAIMS, fixtureOf, releasesWith } from './stored.ts'
 
-// MariaDB has the format of MySQL.
-const chosen = engines.filter(({ engine }) => IS_ALL || engine !== 'MariaDB')
-
-describe.each(chosen)('With $engine as the coordinator,', ({ file, start }) => {
+describe.each(engines)('With $engine as the coordinator,', ({ file, start }) => {
   let newDatabase: () => Promise<Database>
   beforeAll(async () => {
     newDatabase = await start()
@@ -49,44 +45,40 @@ describe.each(chosen)('With $engine as the coordinator,', ({ file, start }) => {
     },
   )
 
-  // Without `--all`, releases run side by side only on PostgreSQL, in deploys.suite.ts.
-  slowIt(
-    'a process of the last release shares claims, locks, singletons and job records with a process of the current release',
-    async () => {
-      const checkout = await buildLastRelease()
-      const { url } = await newDatabase()
-      const old = await startHolder('old', url, checkout)
-      await old.call('singleton', 'outbox')
-      await old.event({ type: 'running' })
-      const young = await startHolder('new', url)
-      await young.call('singleton', 'outbox')
-      const both = [old, young]
-      for (const each of both) await expect.poll(() => each.call('members')).toEqual(['new', 'old'])
-      for (let number = 0; number < 20; number++) {
-        const won = await Promise.all(both.map((each) => each.call('claim', `job ${number}`)))
-        expect(won.sort()).toEqual([false, true])
-      }
-      let token = 0n
-      for (const [day, [one, other]] of [both, both.toReversed()].entries()) {
-        const run = `report:2026-01-0${day + 1}T03:00:00.000Z`
-        expect([await one.call('runJob', run), await other.call('runJob', run)]).toEqual([
-          true,
-          false,
-        ])
-        const next = await one.call('holdLock', 'ledger')
-        expect([next > token, await other.call('tryLock', 'ledger')]).toEqual([true, undefined])
-        token = next
-        await one.call('release', 'ledger')
-      }
-      const runs = ['new', 'old'].map((member) => ({ member, outcome: 'done' }))
-      for (const each of both) {
-        await expect.poll(() => each.call('jobs')).toMatchObject([{ name: 'report', runs }])
-        await expect.poll(() => each.call('reasons')).toEqual([])
-      }
-      expect(young.events).toEqual([])
-      await old.stop()
-      await young.event({ type: 'running', name: 'outbox' })
-      expect(await young.call('jobs')).toMatchObject([{ name: 'report', runs }])
-    },
-  )
+  it('a process of the last release shares claims, locks, singletons and job records with a process of the current release', async () => {
+    const checkout = await buildLastRelease()
+    const { url } = await newDatabase()
+    const old = await startHolder('old', url, checkout)
+    await old.call('singleton', 'outbox')
+    await old.event({ type: 'running' })
+    const young = await startHolder('new', url)
+    await young.call('singleton', 'outbox')
+    const both = [old, young]
+    for (const each of both) await expect.poll(() => each.call('members')).toEqual(['new', 'old'])
+    for (let number = 0; number < 20; number++) {
+      const won = await Promise.all(both.map((each) => each.call('claim', `job ${number}`)))
+      expect(won.sort()).toEqual([false, true])
+    }
+    let token = 0n
+    for (const [day, [one, other]] of [both, both.toReversed()].entries()) {
+      const run = `report:2026-01-0${day + 1}T03:00:00.000Z`
+      expect([await one.call('runJob', run), await other.call('runJob', run)]).toEqual([
+        true,
+        false,
+      ])
+      const next = await one.call('holdLock', 'ledger')
+      expect([next > token, await other.call('tryLock', 'ledger')]).toEqual([true, undefined])
+      token = next
+      await one.call('release', 'ledger')
+    }
+    const runs = ['new', 'old'].map((member) => ({ member, outcome: 'done' }))
+    for (const each of both) {
+      await expect.poll(() => each.call('jobs')).toMatchObject([{ name: 'report', runs }])
+      await expect.poll(() => each.call('reasons')).toEqual([])
+    }
+    expect(young.events).toEqual([])
+    await old.stop()
+    await young.event({ type: 'running', name: 'outbox' })
+    expect(await young.call('jobs')).toMatchObject([{ name: 'report', runs }])
+  })
 })
