@@ -7,7 +7,10 @@ export const LAST_RELEASE = { version: '0.16.0', commit: 'f03e6323' }
 
 export const buildLastRelease = (): Promise<string> => buildRelease(LAST_RELEASE.commit)
 
-/** Builds a commit with its own dependencies, once, and returns the folder. */
+/**
+ * Builds a commit once, and returns the folder. It gets its own dependencies. The bundler and the
+ * libraries that its adapters serve are those of this checkout, which Node finds above the folder.
+ */
 export function buildRelease(commit: string): Promise<string> {
   return cached(`releases/${commit}`, [commit], async (folder) => {
     const archive = spawnSync('git', ['archive', commit], { cwd: root, maxBuffer: 2 ** 30 })
@@ -18,9 +21,9 @@ export function buildRelease(commit: string): Promise<string> {
     }
     mkdirSync(folder, { recursive: true })
     execFileSync('tar', ['-x'], { cwd: folder, input: archive.stdout })
-    for (const script of ['scripts/setup.mjs', 'scripts/javascript.mjs']) {
-      // The release's lock file may name versions that are newer than the date of the checks.
-      await runOutside(['env', '-u', 'npm_config_before', process.execPath, script], folder)
-    }
+    const install = ['npm', 'ci', '--omit=dev', '--no-audit', '--no-fund', '--loglevel=error']
+    // The release's lock file may name versions that are newer than the date of the checks.
+    await runOutside(['env', '-u', 'npm_config_before', ...install], folder)
+    await runOutside([process.execPath, 'scripts/javascript.mjs'], folder)
   })
 }
