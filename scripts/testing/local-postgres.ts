@@ -63,6 +63,13 @@ export class LocalPostgres {
     return local
   }
 
+  /** Like `prepare`, but copies a data directory that no server has used. That is much quicker. */
+  static async copyOf(template: string, ...settings: string[]): Promise<LocalPostgres> {
+    const local = new LocalPostgres(await freePort(), settings)
+    await run('cp', ['-a', `${template}/.`, local.folder])
+    return local
+  }
+
   private constructor(port: number, settings: readonly string[]) {
     this.port = port
     this.url = `postgres://postgres@127.0.0.1:${port}/postgres`
