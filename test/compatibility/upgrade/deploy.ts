@@ -97,7 +97,7 @@ export async function deploy(create: Create, rollouts: Rollout[], changesStore =
   await untilNone(() => lostJobs(history.filter((event) => !excused.has(event))))
   await untilNone(() => wrongCalls(history))
   expect([
-    ...stores.flatMap((ids) => doubledClaims(history.filter(({ by }) => ids.includes(by)))),
+    ...doubledClaims(history, stores),
     ...overlaps(history, 'singleton'),
     ...overlaps(history, 'locked'),
     ...overlaps(history, 'hosted'),

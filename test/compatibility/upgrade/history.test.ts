@@ -16,6 +16,17 @@ describe('the checker for rolling deploy tests', () => {
     expect(doubledClaims([claim('a', 'x'), claim('b', 'y'), claim('b', 'x')])).toHaveLength(1)
   })
 
+  it('finds a claim that a new store grants again while a process of the old store runs', () => {
+    const claim = (by) => ({ type: 'claimed', by, key: 'x' })
+    const stop = (by) => ({ type: 'stopping', by })
+    const faultsIn = (...history) => doubledClaims(history, [['a', 'b'], ['c']]).length
+    expect(faultsIn(claim('a'), stop('a'), claim('c'), stop('b'))).toBe(1)
+    expect(faultsIn(claim('c'), claim('a'), stop('a'), stop('b'))).toBe(1)
+    expect(faultsIn(claim('a'), stop('a'), stop('b'), claim('c'))).toBe(0)
+    expect(faultsIn(stop('a'), stop('b'), claim('c'), claim('a'))).toBe(0)
+    expect(faultsIn(claim('a'), stop('a'), stop('b'), claim('c'), claim('c'))).toBe(1)
+  })
+
   it('finds a job that no process claimed, unless every process that tried was shutting down', () => {
     const event = (type, by) => ({ type, by, key: 'x' })
     expect(lostJobs([event('refused', 'a'), event('claimed', 'b')])).toEqual([])

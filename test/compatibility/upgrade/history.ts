@@ -18,12 +18,31 @@ export function only<Type extends Event['type']>(history: Event[], type: Type) {
   return history.filter((event): event is Event & { type: Type } => event.type === type)
 }
 
-export function doubledClaims(history: Event[]): string[] {
-  const winners = new Map<string, string>()
-  return only(history, 'claimed').flatMap(({ key, by }) => {
-    const first = winners.get(key)
-    winners.set(key, by)
-    return first === undefined ? [] : [`${first} and ${by} both claimed ${key}`]
+/**
+ * A move loses the claims of the former store, but only once all its processes are stopping.
+ * @param stores the ids of each store's processes, in the order in which the stores were in use
+ */
+export function doubledClaims(history: Event[], stores: string[][] = []): string[] {
+  const storeOf = (id: string) => stores.findIndex((ids) => ids.includes(id))
+  const stopping = only(history, 'stopping').map(({ by }) => by)
+  /** `stops` is the number of processes that had been told to stop when the winner reported. */
+  const wins = new Map<string, { by: string; store: number; stops: number }[]>()
+  let stops = 0
+  return history.flatMap((event) => {
+    if (event.type === 'stopping') stops++
+    if (event.type !== 'claimed') return []
+    const { key, by } = event
+    const [win, rivals] = [{ by, store: storeOf(by), stops }, wins.get(key) ?? []]
+    wins.set(key, [...rivals, win])
+    const isLostInMove = (rival: typeof win) => {
+      // The report of an old process can arrive after that of a new one.
+      const [old, fresh] = rival.store < win.store ? [rival, win] : [win, rival]
+      const stopped = stopping.slice(0, fresh.stops)
+      return old.store !== fresh.store && stores[old.store].every((id) => stopped.includes(id))
+    }
+    return rivals
+      .filter((rival) => !isLostInMove(rival))
+      .map((rival) => `${rival.by} and ${by} both claimed ${key}`)
   })
 }
 
