@@ -102,6 +102,11 @@ it.for<[string, Mutation, string]>(
       ['replica/replica.ts', 'HEALING_MS = 10_000', 'HEALING_MS = Infinity'],
       'starved',
     ],
+    [
+      'lets another member go first, and writes all the same',
+      ['replica/conditions.ts', 'if (intent !== undefined) giveWay(intent, peer)', ''],
+      'twice',
+    ],
   ),
 )('the search with deploys finds a store that %s', async ([, mutation, kind]) => {
   const mutant = await loadMutant([mutation])

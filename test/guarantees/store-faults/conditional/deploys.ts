@@ -2,8 +2,10 @@
 // each store keeps adding to one number, with the default options.
 //
 //   stale      No write succeeds on a version that a successful write had replaced when it began.
-//              The last release does not promise this, so it is not checked beside that release.
+//   twice      Of several writes on one version, at most one succeeds.
 //   starved    After each deploy or fault, every store that runs takes a conditional write again.
+//
+// The last release does not promise the first two, so they are not checked beside that release.
 import type { KvError, KvStore } from '../../../../packages/kv/src/index.ts'
 import { Generator } from '../../../../packages/virtual/src/generator.ts'
 import type { Cluster } from '../cluster.ts'
@@ -59,6 +61,8 @@ export class Deploys {
   private readonly succeededAt = new Map<MemberProcess, number>()
   /** The newest version that a client has been told it has written. */
   private newest = ''
+  /** The member whose write has replaced each version. The empty text stands for the absent key. */
+  private readonly winners = new Map<string, string>()
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
@@ -193,18 +197,20 @@ export class Deploys {
     const { checker, world } = this.cluster
     const { member } = process
     const entry = store.get(KEY)
-    const isStale = (entry?.version ?? '') < this.newest
+    const expected = entry?.version ?? ''
+    const isStale = expected < this.newest
     const condition = entry === undefined ? { ifAbsent: true } : { ifVersion: entry.version }
     try {
       const { version } = await store.put(KEY, String(Number(entry?.value ?? 0) + 1), condition)
       member.log(`adds to ${String(entry?.value)}`)
       this.succeededAt.set(process, world.scheduler.now)
       if (version > this.newest) this.newest = version
-      if (isStale && world.plan.versions !== 'mixed')
-        checker.report(
-          'stale',
-          `${member.name} added to ${String(entry?.value)}, which was replaced`,
-        )
+      if (world.plan.versions === 'mixed') return
+      const [rival, deed] = [this.winners.get(expected), `added to ${String(entry?.value)}`]
+      this.winners.set(expected, member.name)
+      if (isStale) checker.report('stale', `${member.name} ${deed}, which was replaced`)
+      else if (rival !== undefined)
+        checker.report('twice', `${rival} and ${member.name} both ${deed}`)
     } catch (error) {
       member.log(`cannot add: ${(error as KvError).message}`)
     }
