@@ -2,7 +2,7 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { type Member, startMember, temporaryFolder } from '../../support/index.ts'
+import { type Member, startMember, temporaryFolder, until } from '../../support/index.ts'
 import { slowIt, variants } from '../../support/variants.ts'
 import { unique } from './support.ts'
 
@@ -99,31 +99,39 @@ describe.for(variants('default', 'named'))('with the %s file,', (kind) => {
     expect(holder.stderr + next.stderr).toContain('jobs that were claimed can run again')
   })
 
-  slowIt('a holder keeps its lock through steps of 2.5 s while other processes flood the file', async () => {
-    const [holder, ...others] = await createApplication(kind).start(3)
-    await holder.run(hold)
-    for (const each of others) {
-      await each.run((cluster) => {
-        globalThis.won = 0
-        const flood = async () => {
-          for (;;) if (await cluster.claim(crypto.randomUUID(), { ttlMs: 1_000 })) globalThis.won++
-        }
-        for (let loops = 0; loops < 8; loops++) void flood()
-      })
-    }
-    const outcome = await holder.run(async () => {
-      for (let step = 0; step < 8; step++) {
-        // A step includes its turn of the event loop, which a loaded machine stretches.
-        const endsAt = performance.now() + 2_500
-        await new Promise(setImmediate)
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, endsAt - performance.now())
+  slowIt(
+    'a holder keeps its lock through steps of 2.5 s while other processes flood the file',
+    async () => {
+      const [holder, ...others] = await createApplication(kind).start(3)
+      await holder.run(hold)
+      for (const each of others) {
+        await each.run((cluster) => {
+          globalThis.won = 0
+          const flood = async () => {
+            for (;;)
+              if (await cluster.claim(crypto.randomUUID(), { ttlMs: 1_000 })) globalThis.won++
+          }
+          for (let loops = 0; loops < 8; loops++) void flood()
+        })
       }
-      await new Promise(setImmediate)
-      return await Promise.race([globalThis.abortedAt, Promise.resolve('held')])
-    })
-    expect(outcome).toBe('held')
-    for (const each of others) expect(await each.run(() => globalThis.won)).toBeGreaterThan(100)
-  })
+      const workInSteps = async () => {
+        for (let step = 0; step < 8; step++) {
+          // A step includes its turn of the event loop, which a loaded machine stretches.
+          const endsAt = performance.now() + 2_500
+          await new Promise(setImmediate)
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, endsAt - performance.now())
+        }
+        await new Promise(setImmediate)
+        return await Promise.race([globalThis.abortedAt, Promise.resolve('held')])
+      }
+      // On a slow machine, the holder goes on until the flood is large enough.
+      await until('each of the others has won over 100 claims', async () => {
+        expect(await holder.run(workInSteps)).toBe('held')
+        const won = await Promise.all(others.map((each) => each.run(() => globalThis.won)))
+        return Math.min(...won) > 100
+      })
+    },
+  )
 })
 
 it('a program loads no SQLite and creates no database until its first claim', async () => {
