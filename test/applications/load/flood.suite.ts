@@ -1,4 +1,4 @@
-// Three features, flooded on real processes. flood.slow.suite.ts has the others, and the adapters.
+// Two features, flooded on real processes. flood.slow.suite.ts has the others, and the adapters.
 import { expect, it } from 'vitest'
 import { slowIt } from '../../support/variants.ts'
 import { floodBeyondLimit, flooded, start, survivesFlood } from './flood.ts'

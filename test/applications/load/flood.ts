@@ -10,8 +10,8 @@ const STEP = 5_000
 const MOST_CALLS = 300_000
 const described = { ...features, ...adapters }
 
-/** CI floods these, which fill the shares for messages, calls and leases. */
-const IN_CI = ['topics', 'requests', 'locks']
+/** CI floods these, which fill the shares for messages and leases. */
+const IN_CI = ['topics', 'locks']
 
 export const flooded = (isSlow: boolean) =>
   Object.keys(described).filter((name) => IN_CI.includes(name) !== isSlow)

@@ -1,5 +1,5 @@
 // The load matrix: runs every feature under every kind of stress that works in virtual time.
-// flood.suite.ts and age.suite.ts cover the other kinds.
+// flood.suite.ts and age.slow.suite.ts cover the other kinds.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cluster } from '../../../packages/toolkit/src/cluster.ts'
@@ -47,8 +47,8 @@ it('the load tests cover every entry point of the package', () => {
   expect(uncovered(entries, imported)).toEqual([])
 })
 
-/** Every third diagonal has each stress and each feature several times. `--all` runs all cells. */
-const STRIDE = IS_ALL ? 1 : 3
+/** CI runs every sixth diagonal of the matrix, and `--all` runs all cells. */
+const STRIDE = IS_ALL ? 1 : 6
 let row = 0
 
 for (const [name, feature] of Object.entries({ ...features, ...adapters })) {

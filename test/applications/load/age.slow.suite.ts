@@ -1,5 +1,4 @@
 import { it } from 'vitest'
-import { slowIt } from '../../support/variants.ts'
 import { adapters } from './adapters.mjs'
 import { Aging } from './age.ts'
 
@@ -11,7 +10,7 @@ it('no feature leaks memory for names that are no longer used, or for peers that
   await aging.expectNoGrowthSince(before)
 })
 
-slowIt('no adapter leaks memory for unused names or crashed peers', async () => {
+it('no adapter leaks memory for unused names or crashed peers', async () => {
   await using aging = await new Aging(adapters).start()
   // The bounded caches and the records of jobs take more than one round to fill.
   for (let round = 0; round < 3; round++) await aging.round(1, 60_000)
