@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 // Runs the release script in a small repository with our manifests. The checks and the build that
 // the script starts would take hours, so their stand-ins only print their names.
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -7,7 +8,6 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { needs } from '../support/platform.ts'
-import { slowIt } from '../support/variants.ts'
 
 const root = join(import.meta.dirname, '../..')
 const COPIED = ['*package*.json', 'README.md', '*/src/version.ts', 'scripts/packages/release.mjs']
@@ -56,7 +56,7 @@ describe('npm run release', () => {
     expect(JSON.parse(read('package-lock.json')).packages['packages/kv'].version).toBe('7.10.0')
   })
 
-  slowIt('promotes a release candidate, with its notes', () => {
+  it('promotes a release candidate, with its notes', () => {
     const { git, read, release } = createRepository('- A fix.')
     for (const version of ['7.10.0-rc.1', 'minor']) {
       const { status, stderr } = release(version)

@@ -12,13 +12,13 @@ import { PubSub } from '../../../packages/toolkit/src/node/messages/pubsub.ts'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
 import { LoopQueue } from '../../../packages/toolkit/src/topics/loop-queue.ts'
 import { keepBusy } from '../../../packages/toolkit/test/support/steps.ts'
-import { IS_ALL } from '../../support/variants.ts'
+import { IS_ALL, slowIt } from '../../support/variants.ts'
 import { execute } from './execute.ts'
 import { hearsayClient, nameOf } from './hearsay-client.ts'
 import { type Act, generate, HEAP_MIB, HEAVY_ACTS, LIGHT_ACTS, PROCESSES } from './program.ts'
 import { Runner } from './runner.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? (IS_ALL ? 12 : 2))
+const SEEDS = Number(process.env['SEEDS'] ?? (IS_ALL ? 12 : 1))
 
 /** The states of a host. A busy one has to keep up within a few of its steps. */
 const HOSTS = {
@@ -140,7 +140,7 @@ describe('the pub/sub checker reports a violation when', () => {
     await expectBroken('order', 'churn')
   })
 
-  it('a message overtakes an earlier map write', async () => {
+  slowIt('a message overtakes an earlier map write', async () => {
     await expectBroken('stale', 'writes', ({ pubsub }) => (pubsub.beforeSend = undefined))
   })
 
@@ -154,12 +154,12 @@ describe('the pub/sub checker reports a violation when', () => {
     await expectBroken('receivers', 'join')
   })
 
-  it('the log drops messages that a connected peer has not read', async () => {
+  slowIt('the log drops messages that a connected peer has not read', async () => {
     vi.spyOn(Log.prototype, 'firstUnread').mockReturnValue(Number.POSITIVE_INFINITY)
     await expectBroken('lost', 'burst')
   })
 
-  it('an overflow also drops the messages of quiet topics', async () => {
+  slowIt('an overflow also drops the messages of quiet topics', async () => {
     vi.spyOn(Inbox.prototype, 'overflow').mockImplementation(function () {
       for (const { item } of this.entries.places()) this.release(item)
     })

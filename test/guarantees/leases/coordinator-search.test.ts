@@ -12,10 +12,13 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-it.each(lockScenarios)('no single fault breaks a lock guarantee when $name', async (scenario) => {
-  const { schedules, counterexample } = await searchLocks(scenario, 1)
-  expect([counterexample, schedules > 30]).toEqual([undefined, true])
-})
+it.each(variants(...lockScenarios))(
+  'no single fault breaks a lock guarantee when $name',
+  async (scenario) => {
+    const { schedules, counterexample } = await searchLocks(scenario, 1)
+    expect([counterexample, schedules > 30]).toEqual([undefined, true])
+  },
+)
 
 describe('the fault search finds a violation after removing the safeguard that', () => {
   it.each(

@@ -15,8 +15,8 @@ const all = Object.keys(kinds).flatMap((kind) =>
     DURATIONS_MS.map((durationMs) => ({ kind, setup, durationMs, seed: 1 })),
   ),
 )
-/** A prime stride gives CI 14 outages of different lengths, with every kind and every setup. */
-const sample = all.filter((_, index) => index % 53 === 5)
+/** This stride gives CI 7 outages of different lengths, with every kind and every setup. */
+const sample = all.filter((_, index) => index % 106 === 58)
 
 afterEach(() => {
   vi.restoreAllMocks()

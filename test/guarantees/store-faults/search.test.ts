@@ -1,6 +1,6 @@
 // @module-tag simulation
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { variants } from '../../support/variants.ts'
+import { IS_ALL, variants } from '../../support/variants.ts'
 import { type Builds, loadBuilds, loadMutant, type Mutation } from './builds.ts'
 import { drawDeployPlan } from './conditional/deploys.ts'
 import { drawConditionalPlan } from './conditional/plan.ts'
@@ -28,6 +28,9 @@ const answersEarly: Mutation = [
 ]
 const skipsSync: Mutation = ['storage/thread/rows.ts', 'synchronous = FULL', 'synchronous = OFF']
 
+/** Faults that the search finds only after many seeds, and that only `--all` plants. */
+const slowMutants = (cases: [string, Mutation, string][]) => it.for(IS_ALL ? cases : [])
+
 it.for<[string, Mutation, Fault, string]>(
   variants(
     ['believes a peer that has lost keys', believesPeers, 'lost-entries', 'lost'],
@@ -46,25 +49,23 @@ it.for<[string, Mutation, Fault, string]>(
   expect((await runPlan(planOf(seed), builds)).violations).toEqual([])
 })
 
-it.for<[string, Mutation, string]>(
-  variants(
-    [
-      'ignores the newer write in an answer',
-      ['replica/conditions.ts', 'this.inbox.learn(peer, write)', "'settled'"],
-      'stale',
-    ],
-    [
-      'lets another member go first, and writes all the same',
-      ['replica/conditions.ts', 'if (intent !== undefined) giveWay(intent, peer)', ''],
-      'twice',
-    ],
-    [
-      'reserves no turn for a client that has lost',
-      ['replica/tickets.ts', 'MAX_RESERVED_MS = 512', 'MAX_RESERVED_MS = 0'],
-      'starved',
-    ],
-  ),
-)('the search with conditional writes finds a store that %s', async ([, mutation, kind]) => {
+slowMutants([
+  [
+    'ignores the newer write in an answer',
+    ['replica/conditions.ts', 'this.inbox.learn(peer, write)', "'settled'"],
+    'stale',
+  ],
+  [
+    'lets another member go first, and writes all the same',
+    ['replica/conditions.ts', 'if (intent !== undefined) giveWay(intent, peer)', ''],
+    'twice',
+  ],
+  [
+    'reserves no turn for a client that has lost',
+    ['replica/tickets.ts', 'MAX_RESERVED_MS = 512', 'MAX_RESERVED_MS = 0'],
+    'starved',
+  ],
+])('the search with conditional writes finds a store that %s', async ([, mutation, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawConditionalPlan(seed, 'today')
   const finds = async (seed: number) =>
@@ -75,40 +76,38 @@ it.for<[string, Mutation, string]>(
   expect((await runPlan(planOf(seed), builds)).violations).toEqual([])
 })
 
-it.for<[string, Mutation, string]>(
-  variants(
-    [
-      'never drops a lost store',
-      ['stores/follow-members.ts', 'touch.gossipForgot(member.name)', '{}'],
-      'starved',
-    ],
-    [
-      'takes a failure for the end of a store',
-      ['stores/follow-members.ts', 'touch.failed(member.name)', 'touch.ended(member.name)'],
-      'stale',
-    ],
-    [
-      'forgets the other stores in a restart',
-      ['replica/touch.ts', 'this.stored?.label === label', 'false'],
-      'stale',
-    ],
-    [
-      'ignores the crash watch',
-      ['stores/follow-members.ts', 'list.internal.crashListeners.add(this.ended)', ''],
-      'starved',
-    ],
-    [
-      'does not let a peer speak for the stores that gossip has forgotten',
-      ['replica/replica.ts', 'HEALING_MS = 10_000', 'HEALING_MS = Infinity'],
-      'starved',
-    ],
-    [
-      'lets another member go first, and writes all the same',
-      ['replica/conditions.ts', 'if (intent !== undefined) giveWay(intent, peer)', ''],
-      'twice',
-    ],
-  ),
-)('the search with deploys finds a store that %s', async ([, mutation, kind]) => {
+slowMutants([
+  [
+    'never drops a lost store',
+    ['stores/follow-members.ts', 'touch.gossipForgot(member.name)', '{}'],
+    'starved',
+  ],
+  [
+    'takes a failure for the end of a store',
+    ['stores/follow-members.ts', 'touch.failed(member.name)', 'touch.ended(member.name)'],
+    'stale',
+  ],
+  [
+    'forgets the other stores in a restart',
+    ['replica/touch.ts', 'this.stored?.label === label', 'false'],
+    'stale',
+  ],
+  [
+    'ignores the crash watch',
+    ['stores/follow-members.ts', 'list.internal.crashListeners.add(this.ended)', ''],
+    'starved',
+  ],
+  [
+    'does not let a peer speak for the stores that gossip has forgotten',
+    ['replica/replica.ts', 'HEALING_MS = 10_000', 'HEALING_MS = Infinity'],
+    'starved',
+  ],
+  [
+    'lets another member go first, and writes all the same',
+    ['replica/conditions.ts', 'if (intent !== undefined) giveWay(intent, peer)', ''],
+    'twice',
+  ],
+])('the search with deploys finds a store that %s', async ([, mutation, kind]) => {
   const mutant = await loadMutant([mutation])
   const planOf = (seed: number) => drawDeployPlan(seed, 'today')
   const finds = async (seed: number) =>

@@ -9,6 +9,7 @@ import { Exits } from '../../../packages/toolkit/src/node/members/exits.ts'
 import { Membership } from '../../../packages/toolkit/src/node/members/membership.ts'
 import { SharedWrites } from '../../../packages/toolkit/src/node/shared-writes.ts'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
+import { IS_ALL, slowIt, variants } from '../../support/variants.ts'
 import { checkers } from './checkers/all.ts'
 import { EXCUSES } from './excuse-names.ts'
 import { Fleet } from './fleet.ts'
@@ -50,11 +51,12 @@ function sabotage(cluster) {
 
 describe('randomly generated deployment simulations', () => {
   // Each has found a fault. Its plan is kept, so that it outlasts changes in how plans are drawn.
-  it.each(Object.entries(keptPlans))('keep every guarantee with seed %s', async (seed, kept) => {
+  const sample = Object.entries(keptPlans).filter((_, index) => IS_ALL || index % 3 === 2)
+  it.each(sample)('keep every guarantee with seed %s', async (seed, kept) => {
     expect((await runSeed(Number(seed), kept)).violations).toEqual([])
   })
 
-  it('give the same result when a seed is replayed', async () => {
+  slowIt('give the same result when a seed is replayed', async () => {
     expect(await runSeed(2)).toEqual({ ...(await runSeed(2)), violations: [] })
   })
 
@@ -121,18 +123,18 @@ describe('randomly generated deployment simulations', () => {
     expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p3 reads undefined/)])
   })
 
-  it.each([
-    ['another store', StoreAgreement, 'default'],
-    ['voters', Voters, 'vote'],
-  ])('fail when a new process grants beside %s', async (_name, guard, store) => {
-    vi.spyOn(guard.prototype, 'check').mockReturnValue(undefined)
-    const episodes = [{ situation: 'a long job runs in a move', faults: [] }]
-    const move = { ...plan, size: 1, store, checkers: ['claimsOnce', 'locks'], episodes }
-    expect((await runSeed(1, move)).violations.toSorted()).toEqual([
-      expect.stringMatching(/^claimsOnce: job \d+ was won by/),
-      expect.stringMatching(/^locks: .* both hold/),
-    ])
-  })
+  it.each(variants(['another store', StoreAgreement, 'default'], ['voters', Voters, 'vote']))(
+    'fail when a new process grants beside %s',
+    async (_name, guard, store) => {
+      vi.spyOn(guard.prototype, 'check').mockReturnValue(undefined)
+      const episodes = [{ situation: 'a long job runs in a move', faults: [] }]
+      const move = { ...plan, size: 1, store, checkers: ['claimsOnce', 'locks'], episodes }
+      expect((await runSeed(1, move)).violations.toSorted()).toEqual([
+        expect.stringMatching(/^claimsOnce: job \d+ was won by/),
+        expect.stringMatching(/^locks: .* both hold/),
+      ])
+    },
+  )
 
   it('fail when no other process takes over a singleton', async () => {
     const fleet = new Fleet(1, plan)
@@ -221,7 +223,7 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
   const samples = Object.values(usualExcuses)
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
 
-  it.each(Object.keys(EXCUSES).filter(isRare))(
+  it.each(variants(...Object.keys(EXCUSES).filter(isRare)))(
     'is triggered by a fixed test plan (%s)',
     { timeout: 600_000 },
     async (name) => {

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 import { afterEach, expect, it, vi } from 'vitest'
 import { LastSeen } from '../../../packages/toolkit/src/limiter/seen/last-seen.ts'
 import { drawPlan } from './draw-plan.ts'

@@ -1,13 +1,16 @@
 // Slow unit tests are marked where they stand: one test with `{ tags: 'slow' }`, and a whole file
-// with Vitest's module tag in its first line.
+// with Vitest's module tag in its first line. A second module tag, `all-only`, keeps such a file
+// for `--all`.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { IS_ALL } from '../variants.ts'
 
 const root = join(import.meta.dirname, '../../..')
 
 export const tags = [
   { name: 'slow', description: 'Takes more than about a fifth of a second.' },
   { name: 'simulation', description: 'Slow, and independent of the real clock.' },
+  { name: 'all-only', description: 'A slow file that CI runs only with `--all`.' },
 ]
 
 /** Each test belongs to one tier. `npm test` runs the quick one. */
@@ -26,7 +29,10 @@ export function tierOf(names: readonly string[]): Tier {
 
 /** Options of a Vitest project. With the filter alone, it would load files only to skip them. */
 export function testsOf(tier: Tier): { include: string[]; tagsFilter: string[] } {
-  const include = unitTestFiles().filter((file) => tiersIn(file).includes(tier))
+  const include = unitTestFiles().filter((file) => {
+    const tiers = tiersIn(file)
+    return tiers.includes(tier) && (IS_ALL || !tiers.includes('all-only'))
+  })
   return { include, tagsFilter: [FILTERS[tier]] }
 }
 

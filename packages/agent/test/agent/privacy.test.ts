@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSyn
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
+import { variants } from '../../../../test/support/variants.ts'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { run } from '../commands/run.ts'
 import { started } from './started.ts'
@@ -21,12 +22,14 @@ function publicTexts(path: string): string[] {
   return readdirSync(path).flatMap((name) => publicTexts(join(path, name)))
 }
 
-test.each([
-  [[]],
-  [['--log-format', 'json', '--kv', 'go-example']],
-  [['--serf', '--keyring-file']],
-  [['--transport', 'tcp', '--config']],
-])('With the flags %j, no secret is printed or left readable to others', async (flags) => {
+test.each(
+  variants(
+    [[]],
+    [['--log-format', 'json', '--kv', 'go-example']],
+    [['--serf', '--keyring-file']],
+    [['--transport', 'tcp', '--config']],
+  ),
+)('With the flags %j, no secret is printed or left readable to others', async (flags) => {
   needs('file modes')
   // The folders exist already and are open to all, as after `mkdir -p` or in a new volume.
   const folder = temporaryDirectory()

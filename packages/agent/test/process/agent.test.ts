@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { slowIt, variants } from '../../../../test/support/variants.ts'
 import { eventSchema } from '../../src/contract/schemas.ts'
 import { agent, Hearsay, hearsay } from './hearsay.ts'
 
@@ -42,7 +43,7 @@ describe('hearsay agent', () => {
     for (const event of [...first.events, ...second.events]) eventSchema.parse(event)
   })
 
-  test('reports a killed member as failed until hearsay forget dismisses it', async () => {
+  slowIt('reports a killed member as failed until hearsay forget dismisses it', async () => {
     // With the watch, there would be no suspicion.
     const first = agent('--name', 'first', '--set', 'crashWatch=false')
     const { gossip, http } = await first.event('ready')
@@ -77,7 +78,7 @@ describe('hearsay agent', () => {
     expect(await hearsay('doctor', '-o', 'ndjson', '--http', http)).toMatchObject({ exitCode: 0 })
   })
 
-  test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)(
+  test.each(variants('SIGTERM', 'SIGINT', 'SIGHUP'))(
     'reports unready after it receives %s, but keeps accepting writes during --shutdown-delay',
     async (signal) => {
       const first = agent('--shutdown-delay', '1h')
@@ -93,31 +94,34 @@ describe('hearsay agent', () => {
     },
   )
 
-  test.each([
-    ['SIGINT', 130],
-    ['SIGTERM', 143],
-  ] as const)('exits immediately on a second %s', async (signal, exitCode) => {
-    // Without gossip and probes nobody is told, so that leaving takes its whole time.
-    const mute = ['--set', 'gossipIntervalMs=0', '--set', 'probeIntervalMs=0']
-    const first = agent('--name', 'first')
-    const { gossip } = await first.event('ready')
-    const second = agent('--name', 'second', '--join', gossip, ...mute)
-    await second.event('joined')
-    second.signal(signal)
-    await second.narrated('Leaving.')
-    second.signal(signal)
-    expect(await second.ended).toBe(exitCode)
-  })
+  test.each(variants(['SIGINT', 130], ['SIGTERM', 143]))(
+    'exits immediately on a second %s',
+    async (signal, exitCode) => {
+      // Without gossip and probes nobody is told, so that leaving takes its whole time.
+      const mute = ['--set', 'gossipIntervalMs=0', '--set', 'probeIntervalMs=0']
+      const first = agent('--name', 'first')
+      const { gossip } = await first.event('ready')
+      const second = agent('--name', 'second', '--join', gossip, ...mute)
+      await second.event('joined')
+      second.signal(signal)
+      await second.narrated('Leaving.')
+      second.signal(signal)
+      expect(await second.ended).toBe(exitCode)
+    },
+  )
 
-  test.each(['SIGTERM', 'SIGHUP'])('finishes leaving if SIGHUP follows %s', async (signal) => {
-    const only = agent('--shutdown-delay', '1h')
-    const { http } = await only.event('ready')
-    only.signal(signal)
-    await only.narrated('Leaving.')
-    only.signal('SIGHUP')
-    await fetch(`http://${http}/v1/leave`, { method: 'POST' })
-    expect(await only.ended).toBe(0)
-  })
+  test.each(variants('SIGTERM', 'SIGHUP'))(
+    'finishes leaving if SIGHUP follows %s',
+    async (signal) => {
+      const only = agent('--shutdown-delay', '1h')
+      const { http } = await only.event('ready')
+      only.signal(signal)
+      await only.narrated('Leaving.')
+      only.signal('SIGHUP')
+      await fetch(`http://${http}/v1/leave`, { method: 'POST' })
+      expect(await only.ended).toBe(0)
+    },
+  )
 
   test('leaves the cluster and exits when a client runs `hearsay leave`', async () => {
     const only = agent('--name', 'only')
@@ -128,7 +132,7 @@ describe('hearsay agent', () => {
     expect(await only.ended).toBe(0)
   })
 
-  test('reports an unreachable join address in the joined event', async () => {
+  slowIt('reports an unreachable join address in the joined event', async () => {
     const { gossip } = await agent('--name', 'early').event('ready')
     const [host = '', port = ''] = gossip.split(':')
     const lonely = agent(
@@ -178,18 +182,21 @@ describe('hearsay agent', () => {
     })
   })
 
-  test('does not rejoin a saved address that now belongs to a member with another name', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
-    onTestFinished(() => rmSync(directory, { recursive: true }))
-    const { gossip } = await agent('--name', 'stranger').event('ready')
-    const saved = { name: 'second', members: [`first/${gossip}`] }
-    writeFileSync(join(directory, 'members.json'), JSON.stringify(saved))
-    const after = agent('--name', 'second', '--data-dir', directory)
-    expect(await after.event('joined')).toMatchObject({
-      reached: 0,
-      errors: [{ code: 'ERR_ADDRESS' }],
-    })
-  })
+  slowIt(
+    'does not rejoin a saved address that now belongs to a member with another name',
+    async () => {
+      const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
+      onTestFinished(() => rmSync(directory, { recursive: true }))
+      const { gossip } = await agent('--name', 'stranger').event('ready')
+      const saved = { name: 'second', members: [`first/${gossip}`] }
+      writeFileSync(join(directory, 'members.json'), JSON.stringify(saved))
+      const after = agent('--name', 'second', '--data-dir', directory)
+      expect(await after.event('joined')).toMatchObject({
+        reached: 0,
+        errors: [{ code: 'ERR_ADDRESS' }],
+      })
+    },
+  )
 
   test('chooses free ports if none are given, so that several agents can run on one host', async () => {
     const [one, other] = await Promise.all(

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 
 import { describe, expect, test } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'

@@ -1,5 +1,6 @@
 // @module-tag slow
 import { describe, expect, test, vi } from 'vitest'
+import { slowIt, variants } from '../../../../test/support/variants.ts'
 import { agent, hearsay } from './hearsay.ts'
 
 /** One agent stands still while the other takes 50 large writes. */
@@ -18,7 +19,7 @@ async function writtenAlone() {
 }
 
 describe('When the only agent that still holds the data shuts down, it', () => {
-  test.each(['SIGTERM', 'SIGKILL'])(
+  test.each(variants('SIGKILL', 'SIGTERM'))(
     'first transfers its keys to a seed agent that was stopped with %s and restarted empty',
     async (signal) => {
       // Nothing but the search of the leaving agent finds the seed again.
@@ -91,11 +92,14 @@ describe('An agent that is stopped right after its writes', () => {
     expect(Number(/reached stays within (\d+) ms/.exec(text)[1])).toBeGreaterThan(3_000)
   })
 
-  test('fails `hearsay leave`, and exits with 1, if its peer does not accept those writes', async () => {
-    const { goes } = await writtenAlone()
-    const { http } = await goes.event('ready')
-    const { exitCode, stderr } = await hearsay('leave', '--http', http)
-    expect([exitCode, await goes.ended]).toEqual([1, 1])
-    expect(stderr).toContain('ERR_HANDOVER')
-  })
+  slowIt(
+    'fails `hearsay leave`, and exits with 1, if its peer does not accept those writes',
+    async () => {
+      const { goes } = await writtenAlone()
+      const { http } = await goes.event('ready')
+      const { exitCode, stderr } = await hearsay('leave', '--http', http)
+      expect([exitCode, await goes.ended]).toEqual([1, 1])
+      expect(stderr).toContain('ERR_HANDOVER')
+    },
+  )
 })

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { slowIt } from '../../../../test/support/variants.ts'
 import { agent, Hearsay, hearsay } from './hearsay.ts'
 
 async function get(http: string, path: string): Promise<string> {
@@ -57,7 +58,7 @@ describe('Keys', () => {
     expect(first.events.filter(({ event }) => event === 'message')).toEqual([])
   })
 
-  test('are replicated between agents with --kv go-example', async () => {
+  slowIt('are replicated between agents with --kv go-example', async () => {
     const first = agent('--name', 'first', '--kv', 'go-example')
     const { gossip, http } = await first.event('ready')
     await get(http, '/add?key=before&val=1')
@@ -69,19 +70,22 @@ describe('Keys', () => {
     expect(first.events.filter(({ event }) => event === 'message')).toEqual([])
   })
 
-  test('are refused by an agent with --kv none, while the other agent still accepts writes', async () => {
-    const none = agent('--name', 'none', '--kv', 'none')
-    const { gossip, http } = await none.event('ready')
-    const { other } = await joined(none, agent('--name', 'second', '--join', gossip))
-    await get(other, '/add?key=foo&val=bar')
-    for (const path of ['/v1/kv/foo', '/v1/kv', '/get?key=foo']) {
-      const response = await fetch(`http://${http}${path}`)
-      expect([response.status, await response.json()]).toMatchObject([
-        501,
-        { code: 'ERR_NO_STORE' },
-      ])
-    }
-  })
+  slowIt(
+    'are refused by an agent with --kv none, while the other agent still accepts writes',
+    async () => {
+      const none = agent('--name', 'none', '--kv', 'none')
+      const { gossip, http } = await none.event('ready')
+      const { other } = await joined(none, agent('--name', 'second', '--join', gossip))
+      await get(other, '/add?key=foo&val=bar')
+      for (const path of ['/v1/kv/foo', '/v1/kv', '/get?key=foo']) {
+        const response = await fetch(`http://${http}${path}`)
+        expect([response.status, await response.json()]).toMatchObject([
+          501,
+          { code: 'ERR_NO_STORE' },
+        ])
+      }
+    },
+  )
 
   test('in a data directory survive SIGKILL, and a second agent cannot open that directory', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))

@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
+import { slowIt } from '../../../../test/support/variants.ts'
 import { run } from '../commands/run.ts'
 import { fakeProcessIo } from '../fakes/fake-process-io.ts'
 
@@ -32,13 +33,16 @@ const quick = [
 const least = { name: 'mine', nodes: 6, profile: 'local', safetyMs: 20_000, livenessMs: 60_000 }
 
 describe('hearsay sim', () => {
-  test('says in its results that broadcasts were relayed, for both a built-in and a custom scenario', async () => {
-    const steps = [{ at: 0, do: 'broadcast', who: [0], bytes: 100 }]
-    for (const scenario of ['spread', file('broadcast.json', { ...least, steps })]) {
-      const line = ['sim', '--scenario', scenario, ...quick, '--runs', '1', '-o', 'table']
-      expect((await run(line)).stdout).toMatch(/^not reached, with relaying +0 %/m)
-    }
-  })
+  slowIt(
+    'says in its results that broadcasts were relayed, for both a built-in and a custom scenario',
+    async () => {
+      const steps = [{ at: 0, do: 'broadcast', who: [0], bytes: 100 }]
+      for (const scenario of ['spread', file('broadcast.json', { ...least, steps })]) {
+        const line = ['sim', '--scenario', scenario, ...quick, '--runs', '1', '-o', 'table']
+        expect((await run(line)).stdout).toMatch(/^not reached, with relaying +0 %/m)
+      }
+    },
+  )
 
   test('prints the seed and the command first, and reports figures with confidence intervals', async () => {
     const { exitCode, stderr, stdout } = await run(['sim', ...quick, '--runs', '2', '-o', 'json'])
@@ -70,7 +74,7 @@ describe('hearsay sim', () => {
     expect(one.stdout).toBe(other.stdout)
   })
 
-  test('compares settings with --sweep, and writes a self-contained HTML report', async () => {
+  slowIt('compares settings with --sweep, and writes a self-contained HTML report', async () => {
     const report = join(folder, 'report.html')
     const flags = ['--runs', '1', '--sweep', 'probeIntervalMs=500,1000', '--report', report]
     const { exitCode, stdout } = await run(['sim', ...quick, ...flags, '-o', 'table'])
@@ -84,7 +88,7 @@ describe('hearsay sim', () => {
     expect(html).not.toMatch(/(src|href)="(?!data:)/)
   })
 
-  test('compares scenario files with --compare', async () => {
+  slowIt('compares scenario files with --compare', async () => {
     const one = file('one.json', least)
     const other = file('other.json', { ...least, settings: { gossipNodes: 1 } })
     const { exitCode, stdout, stderr } = await run([
@@ -135,7 +139,7 @@ describe('hearsay sim', () => {
     expect(readFileSync(report, 'utf8')).toContain('It was interrupted: 0 of 5 runs')
   })
 
-  test('shows a progress bar on a terminal', async () => {
+  slowIt('shows a progress bar on a terminal', async () => {
     const io = fakeProcessIo({ terminal: { columns: 80, rows: 24 } })
     Object.assign(io.stderr, { isTTY: true, columns: 80 })
     await run(['sim', ...quick, '--runs', '2', '--color', 'never'], io)

@@ -11,6 +11,7 @@
 //   current    After the writes stop, each watcher's copy equals the store.
 import * as fc from 'fast-check'
 import { afterEach, expect, it } from 'vitest'
+import { IS_ALL } from '../../../../test/support/variants.ts'
 import { kvLimits } from '../../src/limits.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
 import { cursorOf } from '../../src/watching/watcher.ts'
@@ -200,7 +201,7 @@ const scenario = fc.record({
 })
 
 /** Set `KV_RUNS` and `KV_SEED` in the environment to try more or other random cases. */
-const { KV_RUNS = 60, KV_SEED = 1 } = process.env
+const { KV_RUNS = IS_ALL ? 60 : 20, KV_SEED = 1 } = process.env
 
 it('Watchers keep their invariants under random writes, reads and reconnections', {
   tags: 'simulation',

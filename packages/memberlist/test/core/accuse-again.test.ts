@@ -76,31 +76,31 @@ describe('resending a suspicion to the suspected member', () => {
   })
 })
 
-describe('a member that loses 80% of its outgoing packets', () => {
-  /** What the other nineteen told of each other's failures in five minutes. */
-  function failuresOfOthers(seed: number, rules?: Rules): string[] {
-    const world = new World(seed)
-    const settings = { disableTcpPings: true }
-    const nodes = world.cluster(letters(20), { settings, ...(rules && { rules }) })
-    const wayOut = columnOf([nodes[0].index], nodes.length)
-    world.network.faults.add(lossyMembers(wayOut, 'out', 0.8, undefined))
-    world.run(300_000)
-    return nodes
-      .slice(1)
-      .flatMap((node) => node.told())
-      .filter((text) => /^fail [^a]/.test(text))
-  }
+if (IS_ALL)
+  describe('a member that loses 80% of its outgoing packets', () => {
+    /** What the other nineteen told of each other's failures in five minutes. */
+    function failuresOfOthers(seed: number, rules?: Rules): string[] {
+      const world = new World(seed)
+      const settings = { disableTcpPings: true }
+      const nodes = world.cluster(letters(20), { settings, ...(rules && { rules }) })
+      const wayOut = columnOf([nodes[0].index], nodes.length)
+      world.network.faults.add(lossyMembers(wayOut, 'out', 0.8, undefined))
+      world.run(300_000)
+      return nodes
+        .slice(1)
+        .flatMap((node) => node.told())
+        .filter((text) => /^fail [^a]/.test(text))
+    }
 
-  const seedsWithFailures = (count: number, rules?: Rules): number[] =>
-    [...Array(count).keys()].filter((seed) => failuresOfOthers(seed, rules).length > 0)
+    const seedsWithFailures = (count: number, rules?: Rules): number[] =>
+      [...Array(count).keys()].filter((seed) => failuresOfOthers(seed, rules).length > 0)
 
-  // A refutation can miss a member, so the share of such runs is small, but need not be zero.
-  it('causes a healthy member to be declared dead in at most one run in ten', () => {
-    const runs = IS_ALL ? 20 : 10
-    expect(seedsWithFailures(runs).length).toBeLessThanOrEqual(runs / 10)
+    // A refutation can miss a member, so the share of such runs is small, but need not be zero.
+    it('causes a healthy member to be declared dead in at most one run in ten', () => {
+      expect(seedsWithFailures(20).length).toBeLessThanOrEqual(2)
+    })
+
+    it("causes healthy members to be declared dead in every run under Go's rules", () => {
+      expect(seedsWithFailures(4, goRules)).toHaveLength(4)
+    })
   })
-
-  it("causes healthy members to be declared dead in every run under Go's rules", () => {
-    expect(seedsWithFailures(4, goRules)).toHaveLength(4)
-  })
-})

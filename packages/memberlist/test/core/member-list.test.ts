@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { IS_ALL } from '../../../../test/support/variants.ts'
 import { Snapshots } from '../../src/shell/events/snapshot.ts'
 import { bytes } from '../shell/bytes.ts'
 import { alive, dead, suspect } from './messages.ts'
@@ -56,7 +57,7 @@ describe('the cached list of present members', () => {
     }
     await fc.assert(fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), check), {
       seed: 1,
-      numRuns: 150,
+      numRuns: IS_ALL ? 150 : 40,
     })
   })
 

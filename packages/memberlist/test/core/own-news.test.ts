@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { variants } from '../../../../test/support/variants.ts'
+import { slowIt, variants } from '../../../../test/support/variants.ts'
 import { pickRecipients, sendState } from '../../src/core/gossip/direct.ts'
 import { goRules, ourRules, type Rules } from '../../src/core/rules.ts'
 import { announceSelf } from '../../src/core/self.ts'
@@ -696,7 +696,7 @@ describe('a join, a change and a leave in a quiet cluster', { tags: 'simulation'
     for (const kind of kinds) expect(Math.max(...times[kind]), kind).toBeLessThanOrEqual(60)
   })
 
-  it('each miss a member at most a fifth as often as in Go, at 5 % loss', () => {
+  slowIt('each miss a member at most a fifth as often as in Go, at 5 % loss', () => {
     // Each newcomer gets a new cluster, since departed members would raise the retransmit limit.
     const trials = (rules: Rules) =>
       Array.from({ length: 300 }, (_, seed) =>

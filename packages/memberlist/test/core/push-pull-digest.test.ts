@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { IS_ALL } from '../../../../test/support/variants.ts'
 import { goRules } from '../../src/core/rules.ts'
 import type { StateEncoder } from '../../src/core/sync/state-encoder.ts'
 import { EMPTY } from '../../src/wire/span.ts'
@@ -230,7 +231,7 @@ describe('a push/pull with digests, for any two tables', () => {
         }
         expect(outcome([compared.me, compared.peer])).toEqual(outcome([all.me, all.peer]))
       }),
-      { numRuns: 300 },
+      { numRuns: IS_ALL ? 300 : 60 },
     )
   })
 })

@@ -5,7 +5,7 @@ import { returnTrials } from './return-trials.ts'
 
 /** The longest round trip of the network in these trials. */
 const ROUND_TRIP_MS = 6
-const SIZES = [[3, 200], ...variants([30, 30], [9, 200], [100, 10])]
+const SIZES = variants([3, 200], [30, 30], [9, 200], [100, 10])
 
 describe.each(SIZES)('one of %i members, on a network without loss', (members, count) => {
   it('is declared failed no later than a round trip after a pause', () => {

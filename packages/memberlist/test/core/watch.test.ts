@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { goRules } from '../../src/core/rules.ts'
 import { alive, dead } from './messages.ts'
 import { Ring } from './ring.ts'
@@ -210,15 +211,14 @@ describe('the crash watch, which keeps TCP connections open to notice crashes,',
 })
 
 describe('the cost of the crash watch', { tags: 'slow' }, () => {
-  it.each([
-    [34, 32],
-    [110, 22],
-    [130, 5],
-  ])('is, among %i members, %i watches on each', (size, watchers) => {
-    const ring = new Ring()
-    const nodes = ring.start(many(size))
-    expect(new Set(nodes.map((node) => ring.watchersOf(node)))).toEqual(new Set([watchers]))
-  })
+  it.each(variants([34, 32], [110, 22], [130, 5]))(
+    'is, among %i members, %i watches on each',
+    (size, watchers) => {
+      const ring = new Ring()
+      const nodes = ring.start(many(size))
+      expect(new Set(nodes.map((node) => ring.watchersOf(node)))).toEqual(new Set([watchers]))
+    },
+  )
 
   /** Twelve members whose watches were opened for their final ranks, and are stable. */
   function settled() {

@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { IS_ALL, slowIt } from '../../../../test/support/variants.ts'
 import { Lanes } from '../../src/links/lanes.ts'
 import { Publisher } from '../../src/links/topics/publisher.ts'
 import { Subscriber } from '../../src/links/topics/subscriber.ts'
@@ -14,11 +15,12 @@ afterEach(() => {
 
 describe('in randomized link tests, a subscriber', () => {
   it('receives every message in order or a prompt gap notification, despite crashes, leaves, restarts, blocked processes and broken connections', () => {
-    for (const seed of seeds(18)) expect([seed, trial(seed).violations]).toEqual([seed, []])
+    for (const seed of seeds(IS_ALL ? 18 : 8))
+      expect([seed, trial(seed).violations]).toEqual([seed, []])
   })
 
   it.for([false, true])('keeps these guarantees on slow lines (with faults: %s)', (withFaults) => {
-    for (const seed of seeds(process.env.CHECK_ALL ? 40 : 2)) {
+    for (const seed of seeds(IS_ALL ? 40 : 2)) {
       expect([seed, slowTrial(seed, withFaults).violations]).toEqual([seed, []])
     }
   })
@@ -63,19 +65,22 @@ describe('the randomized link tests catch an injected bug where', () => {
     expect(isNoticed()).toBe(true)
   })
 
-  it('a new subscription receives older messages after newer ones have already been delivered', () => {
-    const subscribe = Publisher.prototype.subscribe
-    vi.spyOn(Publisher.prototype, 'subscribe').mockImplementation(function (
-      this: Publisher,
-      now,
-      link,
-      announcement,
-    ) {
-      link.lastSerial = 0
-      subscribe.call(this, now, link, announcement)
-    })
-    expect(isNoticed()).toBe(true)
-  })
+  slowIt(
+    'a new subscription receives older messages after newer ones have already been delivered',
+    () => {
+      const subscribe = Publisher.prototype.subscribe
+      vi.spyOn(Publisher.prototype, 'subscribe').mockImplementation(function (
+        this: Publisher,
+        now,
+        link,
+        announcement,
+      ) {
+        link.lastSerial = 0
+        subscribe.call(this, now, link, announcement)
+      })
+      expect(isNoticed()).toBe(true)
+    },
+  )
 
   it('messages are delivered again after a reconnect', () => {
     const subscribe = Publisher.prototype.subscribe

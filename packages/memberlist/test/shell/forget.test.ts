@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import { lan } from '../../src/index.ts'
 import { addressOf, VirtualCluster } from './virtual-cluster.ts'
 
@@ -21,22 +22,22 @@ async function isFoundAgain(end, forget, join = (cluster, a, b) => cluster.join(
   return again.members.length > 1
 }
 
-describe.each([
-  ['left', (list) => list.close()],
-  ['crashed', (list) => list.shutdown()],
-])('a member whose seed has %s', (_, end) => {
-  it('stops looking for it after forget', async () => {
-    expect(await isFoundAgain(end, (a) => a.internal.forget('b', always))).toBe(false)
-  })
+describe.each(variants(['crashed', (list) => list.shutdown()], ['left', (list) => list.close()]))(
+  'a member whose seed has %s',
+  (_, end) => {
+    it('stops looking for it after forget', async () => {
+      expect(await isFoundAgain(end, (a) => a.internal.forget('b', always))).toBe(false)
+    })
 
-  it('keeps looking if the join address must stay', async () => {
-    expect(await isFoundAgain(end, (a) => a.internal.forget('b', () => false))).toBe(true)
-  })
+    it('keeps looking if the join address must stay', async () => {
+      expect(await isFoundAgain(end, (a) => a.internal.forget('b', () => false))).toBe(true)
+    })
 
-  it('keeps looking if another name is forgotten', async () => {
-    expect(await isFoundAgain(end, (a) => a.internal.forget('c', always))).toBe(true)
-  })
-})
+    it('keeps looking if another name is forgotten', async () => {
+      expect(await isFoundAgain(end, (a) => a.internal.forget('c', always))).toBe(true)
+    })
+  },
+)
 
 it.each([
   ['b', false],

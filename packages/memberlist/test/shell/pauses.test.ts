@@ -3,6 +3,7 @@
 import { describe, it, onTestFinished } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
 import { ignoreStalls, StallGroup } from '../../../../test/support/stalls.ts'
+import { variants } from '../../../../test/support/variants.ts'
 import { Memberlist } from '../../src/index.ts'
 import { type Program, runProgramWith } from './programs.ts'
 import { quick } from './quick.ts'
@@ -49,10 +50,12 @@ async function wakeAfterPause(program: Program): Promise<void> {
   await program.line((each) => parse(each).type === 'pause').finally(() => clearInterval(waking))
 }
 
-describe.each([
-  ['whose loop was blocked', 'block'],
-  ['that was stopped by SIGSTOP and woken by SIGCONT', 'stop'],
-] as const)('after a three-second pause, a process %s', (_what, how) => {
+describe.each(
+  variants(
+    ['whose loop was blocked', 'block'],
+    ['that was stopped by SIGSTOP and woken by SIGCONT', 'stop'],
+  ),
+)('after a three-second pause, a process %s', (_what, how) => {
   it('suspects no other member when it resumes, and worsens its own health score', async ({
     expect,
     skip,

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
+import { variants } from '../../../../test/support/variants.ts'
 import { local, MemberLinks, Memberlist } from '../../src/index.ts'
 
 ignoreStalls()
@@ -130,10 +131,7 @@ describe.each([
     expect(reply).toEqual({ form: 1, data: Buffer.from('hi, a') })
   })
 
-  it.each([
-    [16_384, 0],
-    [4, 16 * MIB],
-  ])(
+  it.each(variants([16_384, 0], [4, 16 * MIB]))(
     'is refused only by a handler with %i hung calls of %i bytes',
     { tags: 'slow' },
     async (count, length) => {

@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it } from 'vitest'
+import { slowIt, variants } from '../../../../test/support/variants.ts'
 import { lan, type Memberlist } from '../../src/index.ts'
 import { bytes, text } from './bytes.ts'
 import { addressOf, asGo, VirtualCluster } from './virtual-cluster.ts'
@@ -12,33 +13,40 @@ const placeOf = ({ local: { host, port } }: Memberlist) => ({ host, port })
 /** Long intervals, so that no periodic exchange finds a member by chance. */
 const rare = { ...lan(), pushPullIntervalMs: 3_600_000, reconnectIntervalMs: 3_600_000 }
 
-describe.each([
-  ['joins only its own address', true],
-  ['never joins', false],
-])('a restarted seed that %s', (_, joinsItself) => {
-  it.each([
-    { how: 'left', end: leave, downMs: 2_000, name: 'seed', others: ['a', 'b'], withinMs: 1_000 },
-    { how: 'left', end: leave, downMs: 45_000, name: 'seed', others: ['a'], withinMs: 1_000 },
-    { how: 'left', end: leave, downMs: 70_000, name: 'seed', others: ['a'], withinMs: 2_500 },
-    { how: 'left', end: leave, downMs: 100, name: 'renamed', others: ['a', 'b'], withinMs: 1_000 },
-    { how: 'crashed', end: kill, downMs: 100, name: 'seed', others: ['a', 'b'], withinMs: 2_500 },
-    { how: 'crashed', end: kill, downMs: 12_000, name: 'seed', others: ['a'], withinMs: 1_000 },
-  ])(
-    'is back in the cluster within $withinMs ms (named $name, restarted $downMs ms after it $how)',
-    async (given) => {
-      await using cluster = new VirtualCluster()
-      const [seed] = await cluster.startAll(['seed', ...given.others], rare)
-      await cluster.elapse(2_000)
-      const at = placeOf(seed)
-      await cluster.finish(given.end(seed))
-      await cluster.elapse(given.downMs)
-      const again = await cluster.start(given.name, { ...rare, at })
-      if (joinsItself) await cluster.join(again, again)
-      await cluster.until(() => again.members.length > given.others.length, given.withinMs)
-      expect(names(again)).toEqual([...given.others, given.name])
-    },
-  )
-})
+describe.each(variants(['joins only its own address', true], ['never joins', false]))(
+  'a restarted seed that %s',
+  (_, joinsItself) => {
+    it.each([
+      { how: 'left', end: leave, downMs: 2_000, name: 'seed', others: ['a', 'b'], withinMs: 1_000 },
+      { how: 'left', end: leave, downMs: 45_000, name: 'seed', others: ['a'], withinMs: 1_000 },
+      { how: 'left', end: leave, downMs: 70_000, name: 'seed', others: ['a'], withinMs: 2_500 },
+      {
+        how: 'left',
+        end: leave,
+        downMs: 100,
+        name: 'renamed',
+        others: ['a', 'b'],
+        withinMs: 1_000,
+      },
+      { how: 'crashed', end: kill, downMs: 100, name: 'seed', others: ['a', 'b'], withinMs: 2_500 },
+      { how: 'crashed', end: kill, downMs: 12_000, name: 'seed', others: ['a'], withinMs: 1_000 },
+    ])(
+      'is back in the cluster within $withinMs ms (named $name, restarted $downMs ms after it $how)',
+      async (given) => {
+        await using cluster = new VirtualCluster()
+        const [seed] = await cluster.startAll(['seed', ...given.others], rare)
+        await cluster.elapse(2_000)
+        const at = placeOf(seed)
+        await cluster.finish(given.end(seed))
+        await cluster.elapse(given.downMs)
+        const again = await cluster.start(given.name, { ...rare, at })
+        if (joinsItself) await cluster.join(again, again)
+        await cluster.until(() => again.members.length > given.others.length, given.withinMs)
+        expect(names(again)).toEqual([...given.others, given.name])
+      },
+    )
+  },
+)
 
 describe('a seed that restarts before its failure is detected', () => {
   const unwatched = { ...rare, crashWatch: false }
@@ -138,7 +146,7 @@ describe('a departed seed that only one member has joined', () => {
     expect(await dialsAmong(30)).not.toContain(0)
   })
 
-  it('is dialled less often in a cluster of more than 100', async () => {
+  slowIt('is dialled less often in a cluster of more than 100', async () => {
     expect(await dialsAmong(101)).toContain(0)
   })
 })

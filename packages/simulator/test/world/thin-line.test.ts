@@ -1,4 +1,5 @@
 // @module-tag simulation
+// @module-tag all-only
 import { expect, it } from 'vitest'
 import { crash } from '../../src/scenarios/crashes.ts'
 import { Run } from '../../src/simulate.ts'

@@ -1,4 +1,5 @@
 // @module-tag simulation
+// @module-tag all-only
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../src/simulate.ts'
 import { smallScenario } from '../small-scenario.ts'

@@ -2,6 +2,7 @@
 import { ThrottlerStorageService } from '@nestjs/throttler'
 import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
+import { slowIt } from '../../../../test/support/variants.ts'
 import { HearsayThrottlerStorage } from '../../src/adapters/nestjs.ts'
 import { createTestNetwork } from '../../src/testing.ts'
 import { runs } from './runs.ts'
@@ -34,43 +35,47 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ replace: fc.nat(2) }) },
 )
 
-it("the throttler storage behaves like Nest's built-in storage while replicas are replaced", async () => {
-  const rules = fc.record({
-    limit: fc.integer({ min: 1, max: 4 }),
-    blockMs: fc.constantFrom(0, 1_500, 4_500, 8_500),
-  })
-  const steps = fc.array(step, { minLength: 40, maxLength: 60 })
-  let blocked = 0
-  const property = fc.property(rules, steps, async ({ limit, blockMs }, steps) => {
-    await using network = createTestNetwork({ latencyMs: 1 })
-    const all = await replicas(network, 3)
-    const builtIn = new ThrottlerStorageService()
-    // Steps begin at whole seconds and times end between them, so the network's delay decides nothing.
-    const [epoch, start] = [Date.now(), network.now]
-    let second = 0
-    vi.spyOn(Date, 'now').mockImplementation(() => epoch + second * 1_000)
-    for (const each of steps) {
-      if ('key' in each) {
-        const hit = [`key ${each.key}`, 4_500, limit, blockMs, 'default'] as const
-        const record = await all[each.at].storage.increment(...hit)
-        expect(record).toEqual(seen(await builtIn.increment(...hit)))
-        blocked += Number(record.isBlocked)
-        continue
+slowIt(
+  "the throttler storage behaves like Nest's built-in storage while replicas are replaced",
+  async () => {
+    const rules = fc.record({
+      limit: fc.integer({ min: 1, max: 4 }),
+      blockMs: fc.constantFrom(0, 1_500, 4_500, 8_500),
+    })
+    const steps = fc.array(step, { minLength: 40, maxLength: 60 })
+    let blocked = 0
+    const property = fc.property(rules, steps, async ({ limit, blockMs }, steps) => {
+      await using network = createTestNetwork({ latencyMs: 1 })
+      const all = await replicas(network, 3)
+      const builtIn = new ThrottlerStorageService()
+      // Steps begin at whole seconds and times end between them, so the network's delay decides nothing.
+      const [epoch, start] = [Date.now(), network.now]
+      let second = 0
+      vi.spyOn(Date, 'now').mockImplementation(() => epoch + second * 1_000)
+      for (const each of steps) {
+        if ('key' in each) {
+          const hit = [`key ${each.key}`, 4_500, limit, blockMs, 'default'] as const
+          const record = await all[each.at].storage.increment(...hit)
+          expect(record).toEqual(seen(await builtIn.increment(...hit)))
+          blocked += Number(record.isBlocked)
+          continue
+        }
+        if ('replace' in each) {
+          const [old] = all.splice(each.replace, 1, ...(await replicas(network, 1)))
+          await old.cluster.leave()
+        }
+        const elapsedMs = network.now - start
+        second = Math.ceil(elapsedMs / 1_000) + (each.waitMs ?? 1_000) / 1_000 - 1
+        await network.advance(second * 1_000 - elapsedMs)
       }
-      if ('replace' in each) {
-        const [old] = all.splice(each.replace, 1, ...(await replicas(network, 1)))
-        await old.cluster.leave()
-      }
-      const elapsedMs = network.now - start
-      second = Math.ceil(elapsedMs / 1_000) + (each.waitMs ?? 1_000) / 1_000 - 1
-      await network.advance(second * 1_000 - elapsedMs)
-    }
-    builtIn.onApplicationShutdown()
-    vi.restoreAllMocks()
-  })
-  await fc.assert(property, { ...runs(3), seed: 1, endOnFailure: true })
-  expect(blocked).toBeGreaterThan(5)
-}, 300_000)
+      builtIn.onApplicationShutdown()
+      vi.restoreAllMocks()
+    })
+    await fc.assert(property, { ...runs(3), seed: 1, endOnFailure: true })
+    expect(blocked).toBeGreaterThan(5)
+  },
+  300_000,
+)
 
 it("the NestJS throttler keeps a client blocked while a rolling deploy under load moves the client's hit count between processes", async () => {
   await using network = createTestNetwork({ latencyMs: 5 })

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { test as base, describe, expect, vi } from 'vitest'
 import { has, needs } from '../../../../test/support/platform.ts'
+import { variants } from '../../../../test/support/variants.ts'
 import { Machine, MEMBER, type Program, WORKERS } from '../support/processes.ts'
 
 // Starting a process can be slow on a busy machine.
@@ -60,11 +61,9 @@ describe('processes that are started from the same project checkout', () => {
   }) => {
     const primary = machine.start(machine.checkout('shop'), {}, WORKERS)
     await primary.says('other')
-    while (primary.lines.filter((line) => /^(?:other|self)/.test(line)).length < 4) {
-      await new Promise((resolve) => setImmediate(resolve))
-    }
-    const answers = primary.lines.filter((line) => /^(?:other|self)/.test(line))
-    expect(answers.sort()).toEqual(['other true', 'other true', 'self true', 'self true'])
+    const answers = () => primary.lines.filter((line) => /^(?:other|self)/.test(line))
+    await vi.waitUntil(() => answers().length >= 4, { timeout: 80_000 })
+    expect(answers().sort()).toEqual(['other true', 'other true', 'self true', 'self true'])
     // A `listening` event would make PM2 consider the worker ready, and stop the worker that it
     // replaces.
     expect(primary.lines).not.toContain('listening')
@@ -200,10 +199,10 @@ describe.concurrent('a process that stalls, exits or crashes', () => {
   })
 
   const secret = randomBytes(32).toString('base64')
-  const keys = [
-    ['without a key', {}],
+  const keys = variants(
     ['with a key', { HEARSAY_KEY: secret, HEARSAY_BIND: '127.0.0.1' }],
-  ] as const
+    ['without a key', {}],
+  )
   it.for(keys)(
     'delivers the messages that it published right before process.exit(): %s',
     async ([, key], { machine }) => {

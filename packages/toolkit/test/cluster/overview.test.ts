@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { slowIt } from '../../../../test/support/variants.ts'
 import { createCoordinator } from '../../src/adapters/node-cron.ts'
 import { internalsOf } from '../../src/adapters/support/internals.ts'
 import { anything } from '../../src/common/shapes.ts'
@@ -107,7 +108,7 @@ describe('overview() of a singleton whose function throws', () => {
     expect(await after(240_000)).toBe(3)
   })
 
-  it('does not accumulate failed starts when the errors are ten minutes apart', async () => {
+  slowIt('does not accumulate failed starts when the errors are ten minutes apart', async () => {
     const after = await running(async (sleep) => {
       await sleep(600_000)
       throw new Error('The connection was closed.')
@@ -325,29 +326,32 @@ describe('the run history of scheduled jobs', () => {
     ])
   })
 
-  it('stays bounded when new job names keep appearing, and does not stop a process that has left the cluster from running a job', async () => {
-    const {
-      members: [a],
-    } = await virtualCluster(1)
-    for (let n = 0; n < jobLimits.records + 3; n++) await record(a, n, undefined, `tenant ${n}`)
-    expect(a.stats().maps.keys).toBe(jobLimits.records)
-    const { jobs, truncated } = await a.overview()
-    expect([jobs.length, jobs[0].name, truncated]).toEqual([1_000, 'tenant 10', ['jobs']])
-    // Overwrite the oldest record with a newer run, which must not be evicted as if it were still
-    // the oldest.
-    const history = internalsOf(a).node.use(Maps).get('hearsay:jobs')
-    const [key, oldest] = [...history].find(([, { job }]) => job === 'tenant 3')
-    await history.set(key, { ...oldest, scheduledAt: Date.parse(at(20_000)) })
-    const scans = vi.spyOn(history, Symbol.iterator)
-    for (let n = 0; n < 1_100; n++) await record(a, 30_000 + n, undefined, `later ${n}`)
-    expect([scans.mock.calls.length, history.size]).toEqual([1, jobLimits.records])
-    const kept = new Set([...history].map(([, { job }]) => job))
-    expect([3, 1_103, 1_104].map((n) => kept.has(`tenant ${n}`))).toEqual([true, false, true])
-    await a.leave()
-    let hasRun = false
-    await record(a, 0, () => (hasRun = true))
-    expect(hasRun).toBe(true)
-  })
+  slowIt(
+    'stays bounded when new job names keep appearing, and does not stop a process that has left the cluster from running a job',
+    async () => {
+      const {
+        members: [a],
+      } = await virtualCluster(1)
+      for (let n = 0; n < jobLimits.records + 3; n++) await record(a, n, undefined, `tenant ${n}`)
+      expect(a.stats().maps.keys).toBe(jobLimits.records)
+      const { jobs, truncated } = await a.overview()
+      expect([jobs.length, jobs[0].name, truncated]).toEqual([1_000, 'tenant 10', ['jobs']])
+      // Overwrite the oldest record with a newer run, which must not be evicted as if it were still
+      // the oldest.
+      const history = internalsOf(a).node.use(Maps).get('hearsay:jobs')
+      const [key, oldest] = [...history].find(([, { job }]) => job === 'tenant 3')
+      await history.set(key, { ...oldest, scheduledAt: Date.parse(at(20_000)) })
+      const scans = vi.spyOn(history, Symbol.iterator)
+      for (let n = 0; n < 1_100; n++) await record(a, 30_000 + n, undefined, `later ${n}`)
+      expect([scans.mock.calls.length, history.size]).toEqual([1, jobLimits.records])
+      const kept = new Set([...history].map(([, { job }]) => job))
+      expect([3, 1_103, 1_104].map((n) => kept.has(`tenant ${n}`))).toEqual([true, false, true])
+      await a.leave()
+      let hasRun = false
+      await record(a, 0, () => (hasRun = true))
+      expect(hasRun).toBe(true)
+    },
+  )
 })
 
 describe('a limiter', () => {

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 import { describe, expect, it } from 'vitest'
 import { deployBehindLine } from './slow-line.ts'
 import { deploy, deployWithCoordinator, Runs, untilAborted } from './support.ts'

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 import { expect, it } from 'vitest'
 import { CLOCK_ORIGINS } from '../../../../test/support/clock-origins.ts'
 import { Deployment } from '../../src/testing/deployment.ts'

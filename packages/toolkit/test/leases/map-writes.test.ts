@@ -1,6 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { variants } from '../../../../test/support/variants.ts'
+import { slowIt, variants } from '../../../../test/support/variants.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { untilAborted } from './support.ts'
 
@@ -150,14 +150,17 @@ describe.each(variants(true, false))(
 )
 
 describe('releasing a lock', () => {
-  it('waits until all map writes are delivered, even if that takes many messages and over 2 s', async () => {
-    const { first, next, warnings, timed } = await setUp({ latencyMs: 300 })
-    const ms = await timed(() => {
-      for (let key = 0; key < 3_000; key++) void first.map('m').set(`k${key}`, key, { acks: 0 })
-    })
-    expect([await next.lock('l', () => next.map('m').size), warnings]).toEqual([3_000, []])
-    expect(ms).toBeGreaterThan(3_000)
-  })
+  slowIt(
+    'waits until all map writes are delivered, even if that takes many messages and over 2 s',
+    async () => {
+      const { first, next, warnings, timed } = await setUp({ latencyMs: 300 })
+      const ms = await timed(() => {
+        for (let key = 0; key < 3_000; key++) void first.map('m').set(`k${key}`, key, { acks: 0 })
+      })
+      expect([await next.lock('l', () => next.map('m').size), warnings]).toEqual([3_000, []])
+      expect(ms).toBeGreaterThan(3_000)
+    },
+  )
 
   it('costs one extra round trip after a map write, and none without a write', async () => {
     const { first, timed, cut } = await setUp({ latencyMs: 10 })

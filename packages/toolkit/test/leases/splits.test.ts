@@ -1,5 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { anHour, codesOf, deploy, filterLinks, Runs, untilAborted, winners } from './support.ts'
@@ -31,11 +32,7 @@ function hold({ cluster }: VirtualProcess, name: string) {
 }
 
 describe('a network split', () => {
-  describe.each([
-    [1, 1],
-    [1, 2],
-    [2, 3],
-  ])('of %i and %i processes', (few, many) => {
+  describe.each([[1, 1], ...variants([1, 2], [2, 3])])('of %i and %i processes', (few, many) => {
     it.each([true, false])(
       'runs nothing twice and stops no job (the first side keeps the store: %s)',
       async (keepsStore) => {

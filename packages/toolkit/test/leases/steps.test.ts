@@ -37,7 +37,7 @@ it.each(variants(700, 0, 1_400, 2_100))(
   },
 )
 
-it.each([0, 1])(
+it.each(variants(0, 1))(
   "a lock holder keeps its lease when process %i leaves, although the holder's event loop repeatedly blocks for 2.4 s",
   { tags: 'simulation' },
   async (index) => {
@@ -57,7 +57,7 @@ it.each([0, 1])(
 describe('a lock holder with a lease of one minute', () => {
   const options = { leaseMs: 60_000 }
 
-  it.each([0, 1])(
+  it.each(variants(0, 1))(
     'never holds the lock at the same time as the next holder, even if its event loop blocks for 25 s at a time (process %i of two)',
     { tags: 'simulation' },
     async (index) => {
@@ -78,13 +78,7 @@ describe('a lock holder with a lease of one minute', () => {
     },
   )
 
-  it.each([
-    [1, 1],
-    [2, 1],
-    [2, 2],
-    [3, 1],
-    [3, 2],
-  ])(
+  it.each(variants([2, 2], [1, 1], [2, 1], [3, 1], [3, 2]))(
     'keeps its lease while the event loops of all %i processes repeatedly block for 8 s, with `minimum: %i`',
     { tags: 'simulation' },
     async (count, minimum) => {
@@ -105,7 +99,7 @@ describe('a lock holder with a lease of one minute', () => {
 const PLACES = [[2, 1], ...variants([3, 0], [2, 0], [3, 2])]
 
 describe.each(PLACES)('in a cluster of %i, process %i', (count, index) => {
-  it.each([2_400, 2_900, 4_000, 5_500, 8_000])(
+  it.each([2_900, ...variants(8_000, 2_400, 4_000, 5_500)])(
     'can repeatedly block its event loop for %i ms without making another process lose a lease or wait 10 s',
     { tags: 'simulation' },
     async (stepMs) => {
@@ -138,12 +132,14 @@ describe.each(PLACES)('in a cluster of %i, process %i', (count, index) => {
   })
 })
 
-describe.each([
-  { leaseMs: 6_000, stepMs: 1_500 },
-  { leaseMs: 6_000, stepMs: 2_400 },
-  { leaseMs: 8_000, stepMs: 3_200 },
-  { leaseMs: 15_000, stepMs: 6_000 },
-])('a lock holder whose event loop repeatedly blocks for $stepMs ms', ({ leaseMs, stepMs }) => {
+describe.each(
+  variants(
+    { leaseMs: 6_000, stepMs: 2_400 },
+    { leaseMs: 6_000, stepMs: 1_500 },
+    { leaseMs: 8_000, stepMs: 3_200 },
+    { leaseMs: 15_000, stepMs: 6_000 },
+  ),
+)('a lock holder whose event loop repeatedly blocks for $stepMs ms', ({ leaseMs, stepMs }) => {
   const options = { leaseMs, drainTimeoutMs: Math.max(25_000, 10_000 + 6 * stepMs) }
   const cases = ['a', 'z'].flatMap((prefix) =>
     variants(3, 2, 5).flatMap((count) =>
@@ -174,12 +170,14 @@ describe.each([
 })
 
 describe.each(['stop', 'exit'])('when one of two processes ends (by %s) and restarts,', (how) => {
-  it.each([
-    { leaseMs: 12_000, stepMs: 4_800, index: 0 },
-    { leaseMs: 12_000, stepMs: 4_800, index: 1 },
-    { leaseMs: 20_000, stepMs: 8_000, index: 0 },
-    { leaseMs: 20_000, stepMs: 8_000, index: 1 },
-  ])(
+  it.each(
+    variants(
+      { leaseMs: 12_000, stepMs: 4_800, index: 0 },
+      { leaseMs: 12_000, stepMs: 4_800, index: 1 },
+      { leaseMs: 20_000, stepMs: 8_000, index: 0 },
+      { leaseMs: 20_000, stepMs: 8_000, index: 1 },
+    ),
+  )(
     'the other process keeps its lock although its event loop blocks repeatedly: %o',
     { tags: 'simulation' },
     async ({ leaseMs, stepMs, index }) => {
@@ -204,11 +202,13 @@ describe.each(['stop', 'exit'])('when one of two processes ends (by %s) and rest
 describe.each(['stop', 'exit', 'crash'])(
   'in a cluster of two, ending the idle process (by %s)',
   (how) => {
-    it.each([
-      { leaseMs: 10_000, stepMs: 4_000, index: 0, afterMs: 9_600 },
-      { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
-      { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
-    ])(
+    it.each(
+      variants(
+        { leaseMs: 10_000, stepMs: 4_000, index: 0, afterMs: 9_600 },
+        { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
+        { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
+      ),
+    )(
       'does not make the busy process lose its lease, although its event loop blocks repeatedly: %o',
       { tags: 'simulation' },
       async ({ leaseMs, stepMs, index, afterMs }) => {
@@ -254,27 +254,27 @@ describe('a lock callback that could not start before its lease expired', () => 
   })
 })
 
-describe.each([
-  { count: 3, stepMs: 2_400 },
-  { count: 2, stepMs: 1_500 },
-])('during a deploy that removes the coordinator from $count processes', ({ count, stepMs }) => {
-  it.each(variants(600, 0, 1_200, 1_800))(
-    `a lock holder keeps its lease while its event loop repeatedly blocks for ${stepMs} ms (deploy delayed by %i ms)`,
-    { tags: 'simulation' },
-    async (delayMs) => {
-      const { world, all } = await deployWithCoordinator(count, shortLease, shortLease.leaseMs)
-      const isAborted = await all[1].cluster.lock('batch', async ({ signal }) => {
-        const stop = workInSteps(all[1], stepMs)
-        await world.advance(stepMs + delayMs)
-        world.start()
-        await world.advance(30_000)
-        stop()
-        return signal.aborted
-      })
-      expect(isAborted).toBe(false)
-    },
-  )
-})
+describe.each(variants({ count: 3, stepMs: 2_400 }, { count: 2, stepMs: 1_500 }))(
+  'during a deploy that removes the coordinator from $count processes',
+  ({ count, stepMs }) => {
+    it.each(variants(600, 0, 1_200, 1_800))(
+      `a lock holder keeps its lease while its event loop repeatedly blocks for ${stepMs} ms (deploy delayed by %i ms)`,
+      { tags: 'simulation' },
+      async (delayMs) => {
+        const { world, all } = await deployWithCoordinator(count, shortLease, shortLease.leaseMs)
+        const isAborted = await all[1].cluster.lock('batch', async ({ signal }) => {
+          const stop = workInSteps(all[1], stepMs)
+          await world.advance(stepMs + delayMs)
+          world.start()
+          await world.advance(30_000)
+          stop()
+          return signal.aborted
+        })
+        expect(isAborted).toBe(false)
+      },
+    )
+  },
+)
 
 it.each(variants([2_500, 1_900], [2_300, 200], [2_300, 400], [2_500, 1_000]))(
   'a lock holder keeps its lease if steps of %i ms follow a step of %i ms',

@@ -1,6 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { IS_ALL } from '../../../../test/support/variants.ts'
+import { variants } from '../../../../test/support/variants.ts'
 import { ExpressStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { Limiters } from '../../src/limiter/limiters.ts'
@@ -13,8 +13,8 @@ const HOUR_MS = 3_600_000
 const range = (length: number) => Array.from({ length }, (_, index) => index)
 const keys = range(12).map((index) => `client ${index}`)
 
-/** Without `--all`, the longest tests take only `cluster.limiter` and one adapter. */
-const sampledHosts = Object.entries(hosts).slice(0, IS_ALL ? undefined : 2)
+/** Without `--all`, the longest tests take only `cluster.limiter`. */
+const sampledHosts = variants(...Object.entries(hosts))
 
 async function start(host, size = 3, machine = {}, options = {}) {
   const world = new Deployment(1, 0.5)
@@ -186,7 +186,7 @@ describe.each(sampledHosts)(
   },
 )
 
-describe.each(NEVER_EARLY)(
+describe.each(variants(...NEVER_EARLY))(
   'with %s, after the process that owns a key stalled near the end of a rate limit window,',
   (name) => {
     const inNextWindow = async () => {
@@ -306,7 +306,7 @@ describe('rate limiters in a process with a small heap', () => {
   })
 })
 
-describe.each(Object.entries(hosts))('a rate limit that is enforced through %s', (name, host) => {
+describe.each(sampledHosts)('a rate limit that is enforced through %s', (name, host) => {
   it.each(['block', 'pause'])(
     'keeps refusing a client when the process that owns its key restarts under the same name while the calling process is stalled (%s)',
     async (stall) => {

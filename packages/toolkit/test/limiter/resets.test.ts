@@ -43,7 +43,7 @@ const ORDERS = [
   ['delete', 'five requests', LIMIT],
   ['five requests', 'delete', 0],
 ]
-const CLOCKS = [[0, 0, 0], ...variants([0, 2, -2], [0, -2, 2], [2, 0, 0])]
+const CLOCKS = variants([0, 2, -2], [0, 0, 0], [0, -2, 2], [2, 0, 0])
 
 describe.each(CLOCKS)(
   'rate limiters in three processes whose wall clocks are %i, %i and %i hours ahead',
@@ -96,7 +96,7 @@ describe.each(CLOCKS)(
   },
 )
 
-describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible'])(
+describe.each(variants('cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible'))(
   'a rate limit that is enforced through %s',
   (name) => {
     const passing = async (process, key) => {
@@ -215,11 +215,13 @@ it('a process keeps refusing a rate limit key even after it learns that the proc
   expect(await each(take)).toEqual([false])
 })
 
-it.each([
-  ['block', 'before', [], LIMIT + 1],
-  ['block', 'before', ['five requests'], LIMIT + 1],
-  ['five requests', 'after', [], LIMIT],
-])(
+it.each(
+  variants(
+    ['block', 'before', ['five requests'], LIMIT + 1],
+    ['block', 'before', [], LIMIT + 1],
+    ['five requests', 'after', [], LIMIT],
+  ),
+)(
   'a process that reconnects with an old rate limit reset does not overwrite a newer count (count set by %s, %s the process that owns the key crashed; calls after the reset: %j)',
   async (call, when, inStall, count) => {
     const { world, all } = await start(flexible, [0, 0, 0, 0])
@@ -308,12 +310,7 @@ describe.each(SIZES)('among %i processes, while the owner of a key is away for 1
     return { world, all, each, comeBack }
   }
 
-  it.each([
-    ['pause', 0],
-    ['pause', 120],
-    ['cut', 0],
-    ['cut', 120],
-  ])(
+  it.each([['pause', 0], ...variants(['cut', 120], ['pause', 120], ['cut', 0])])(
     'a limit that is used up during the %s outlasts a reset from %i s before',
     async (...given) => {
       const { world, all, each, comeBack } = await usedUpDuring(...given)

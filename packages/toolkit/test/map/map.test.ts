@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
 import { ignoreStalls } from '../../../../test/support/stalls.ts'
+import { slowIt } from '../../../../test/support/variants.ts'
 import { type Cluster, joinCluster, type MapChange, type ReplicatedMap } from '../../src/index.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { Machine, type Program } from '../support/processes.ts'
@@ -111,7 +112,7 @@ describe('a map', () => {
     expect(map.get('k')).toBe(1)
   })
 
-  it('accepts and replicates 17,000 concurrent writes', async () => {
+  slowIt('accepts and replicates 17,000 concurrent writes', async () => {
     const [one, two] = [await join('one'), await join('two')]
     const sets = Array.from({ length: 17_000 }, (_, index) => one.map('m').set(`k${index}`, index))
     await Promise.all(sets)

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { variants } from '../../../../test/support/variants.ts'
 import type { Cluster, Presence, PresenceChange } from '../../src/index.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { createTestNetwork, type TestNetwork } from '../../src/testing.ts'
@@ -256,15 +257,18 @@ describe('presence keys that are tracked on demand', () => {
       return { tracker, reader, lobby, read, requests }
     }
 
-    it.each([8_000, 600_000])('reach the reader again when it resumes after %d ms', async (ms) => {
-      await using world = new Deployment(1)
-      const { lobby, read } = await declareFailed(world, ms)
-      await world.advance(3_000)
-      expect(keysOf(read)).toEqual(['bob'])
-      lobby.track('cy', 0)
-      await world.settle()
-      expect(keysOf(read)).toEqual(['bob', 'cy'])
-    })
+    it.each(variants(8_000, 600_000))(
+      'reach the reader again when it resumes after %d ms',
+      async (ms) => {
+        await using world = new Deployment(1)
+        const { lobby, read } = await declareFailed(world, ms)
+        await world.advance(3_000)
+        expect(keysOf(read)).toEqual(['bob'])
+        lobby.track('cy', 0)
+        await world.settle()
+        expect(keysOf(read)).toEqual(['bob', 'cy'])
+      },
+    )
 
     it('reach the reader even if the first notice fails', async () => {
       await using world = new Deployment(1)

@@ -113,17 +113,23 @@ describe('the objects of a leaving process', () => {
 
   it.each([
     ['share a pool', 6_500, (_, { pooled }) => pooled(100)],
-    ['share a pool, or have nothing to save', 6_500, (id, { pooled }) => id % 2 && pooled(200)],
     ['are quick and independent', 1_000, (_, { sleep }) => sleep(200)],
-    [
-      'are independent, and take up to 1.2 s',
-      4_500,
-      (id, { sleep }) => sleep((id * 7_919) % 1_200),
-    ],
-    ['are slow', 23_500, (_, { sleep }) => sleep(22_000)],
-    ['take up to 20 s', 21_500, (id, { sleep }) => sleep((id * 7_919) % 20_000)],
-    ['call the last object', 1_500, (id, { carts }) => id < 599 && carts.get('599').ping()],
-    ['call a later object', 4_000, (id, { carts }) => id < 500 && carts.get(`${id + 100}`).ping()],
+    ...variants(
+      ['call the last object', 1_500, (id, { carts }) => id < 599 && carts.get('599').ping()],
+      ['share a pool, or have nothing to save', 6_500, (id, { pooled }) => id % 2 && pooled(200)],
+      [
+        'are independent, and take up to 1.2 s',
+        4_500,
+        (id, { sleep }) => sleep((id * 7_919) % 1_200),
+      ],
+      ['are slow', 23_500, (_, { sleep }) => sleep(22_000)],
+      ['take up to 20 s', 21_500, (id, { sleep }) => sleep((id * 7_919) % 20_000)],
+      [
+        'call a later object',
+        4_000,
+        (id, { carts }) => id < 500 && carts.get(`${id + 100}`).ping(),
+      ],
+    ),
   ])('are all saved if their close functions %s', async (_, withinMs, save) => {
     const { saved, stopped } = await setUpCarts(save)
     await stopped
@@ -131,15 +137,15 @@ describe('the objects of a leaving process', () => {
     expect(saved.at(-1).afterMs).toBeLessThan(withinMs)
   })
 
-  it.each([
-    [1_600, 1_200],
-    [4_000, 1_900],
-  ])('are saved before PM2 kills the process after %i ms', async (killTimeoutMs, longestMs) => {
-    const save = (id, { sleep }) => sleep((id * 7_919) % longestMs)
-    const { saved, stopped } = await setUpCarts(save, { sender: { killTimeoutMs } })
-    await stopped
-    expect(saved.filter(({ afterMs }) => afterMs < killTimeoutMs).length).toBe(COUNT)
-  })
+  it.each(variants([1_600, 1_200], [4_000, 1_900]))(
+    'are saved before PM2 kills the process after %i ms',
+    async (killTimeoutMs, longestMs) => {
+      const save = (id, { sleep }) => sleep((id * 7_919) % longestMs)
+      const { saved, stopped } = await setUpCarts(save, { sender: { killTimeoutMs } })
+      await stopped
+      expect(saved.filter(({ afterMs }) => afterMs < killTimeoutMs).length).toBe(COUNT)
+    },
+  )
 
   it.each(
     variants(

@@ -1,4 +1,5 @@
 // @module-tag simulation
+// @module-tag all-only
 import { describe, expect, it } from 'vitest'
 import { anything } from '../../src/common/shapes.ts'
 import { COPY, streamLimits } from '../../src/streams/protocol.ts'

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 import { cpSync, existsSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import * as fc from 'fast-check'

@@ -2,6 +2,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { variants } from '../../../../../test/support/variants.ts'
 import { pack } from '../../../src/storage/records.ts'
 import { batchOf } from '../contents.ts'
 import { watchingFileCalls } from './file-calls.ts'
@@ -40,7 +41,7 @@ function expectMigrated(directory: string, records: object): void {
 }
 
 describe('A migration', () => {
-  test.each(['2\n', '3\n'])(
+  test.each(variants('2\n', '3\n'))(
     'that is killed at any step loses nothing, and leaves LevelDB whole while the format is 2 (from format %j)',
     async (format) => {
       // A copy of this size takes several commits.
