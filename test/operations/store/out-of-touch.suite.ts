@@ -9,6 +9,7 @@ import {
   temporaryFolder,
   until,
 } from '../../support/index.ts'
+import { StallGroup } from '../../support/stalls.ts'
 import { untilWatched } from '../../support/watches.ts'
 
 const TOKEN = 'a-token-for-this-test'
@@ -24,12 +25,14 @@ async function add(agent) {
   return call(agent, '/v1/kv/n?timeout=30s', { method: 'PUT', body, headers })
 }
 
-async function agentsWithDisks(count) {
+/** @param nodeFlags are for the first agent only */
+async function agentsWithDisks(count, nodeFlags = []) {
   const hosts = (await createNetwork()).hosts(count)
   const folders = hosts.map(() => temporaryFolder())
   const start = (index, flags = ['--join', hosts[0].address]) =>
     startAgent(['--name', `a${index}`, '--data-dir', folders[index], ...flags], {
       host: hosts[index],
+      hearsay: hearsayOf().toSpliced(1, 0, ...(index === 0 ? nodeFlags : [])),
       env,
     })
   const agents = await Promise.all(hosts.map((_, index) => start(index)))
@@ -85,7 +88,8 @@ it('the survivor of two takes conditional writes once it has seen the other cras
 })
 
 it('a stopping agent exits with 0 if its only peer crashes during the handover', async () => {
-  const { agents, hosts } = await agentsWithDisks(2)
+  // The agent gives up on a silent peer after 5 s, which must not pass while this test stalls.
+  const { agents, hosts } = await agentsWithDisks(2, new StallGroup().flags)
   const [goes, stays] = agents
   await untilWatched(hosts[1], 1)
   stays.signal('SIGSTOP')
