@@ -59,7 +59,9 @@ export async function deploy(create: Create, rollouts: Rollout[], changesStore =
   const history: Event[] = []
   const running = new Set<Replica>()
   /** The ids of each store's processes, in the order in which the stores were in use. */
-  const stores: string[][] = [[]]
+  let stores: string[][] = [[]]
+  /** A rollback between stores can run a job twice, so its claims are checked apart from earlier ones. */
+  const eras = [stores]
   /** The refusals of claims that the move between the stores explains. */
   const excused = new Set<Event>()
   const start = async (slot: string, version: Version) => {
@@ -74,6 +76,10 @@ export async function deploy(create: Create, rollouts: Rollout[], changesStore =
   await allWork([...running], history, () => 'to all')
   for (const { to, slots, surge } of rollouts) {
     const since = history.length
+    if (changesStore && to === 'last') {
+      stores = []
+      eras.push(stores)
+    }
     if (changesStore) stores.push([])
     const whileMixed = (id: string): Granted => {
       if (!changesStore) return 'to all'
@@ -97,7 +103,11 @@ export async function deploy(create: Create, rollouts: Rollout[], changesStore =
   await untilNone(() => lostJobs(history.filter((event) => !excused.has(event))))
   await untilNone(() => wrongCalls(history))
   expect([
-    ...doubledClaims(history, stores),
+    ...eras.flatMap((era) => {
+      const ids = era.flat()
+      const events = history.filter(({ by }) => ids.includes(by))
+      return doubledClaims(events, era)
+    }),
     ...overlaps(history, 'singleton'),
     ...overlaps(history, 'locked'),
     ...overlaps(history, 'hosted'),
