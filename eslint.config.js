@@ -1,5 +1,17 @@
 import tseslint from 'typescript-eslint'
 
+/**
+ * The types of tests take much of ESLint's time. So the checks set CHECK_ALL to 0 unless they have
+ * `--all`, and tests then get only the rules that need no types. `npm run lint` applies all rules.
+ */
+const hasTypedTests = process.env.CHECK_ALL !== '0'
+const untypedTests = {
+  ...tseslint.configs.disableTypeChecked,
+  files: ['**/test/**', 'packages/*/browser/**'],
+  // A comment may switch off a rule that does not run now.
+  linterOptions: { reportUnusedDisableDirectives: 'off' },
+}
+
 const sansIo = 'This layer is sans-I/O: everything enters by a call that is given `now`.'
 const hardPrivate = {
   selector: 'PrivateIdentifier',
@@ -157,8 +169,13 @@ export default tseslint.config(
   ...tseslint.configs.recommendedTypeChecked,
   {
     languageOptions: {
-      // With a project for each package, TypeScript would work out the shared types many times.
-      parserOptions: { project: 'tsconfig.eslint.json', tsconfigRootDir: import.meta.dirname },
+      parserOptions: {
+        // With a project for each package, TypeScript would work out the shared types many times.
+        project: hasTypedTests ? 'tsconfig.eslint.json' : 'tsconfig.eslint-sources.json',
+        tsconfigRootDir: import.meta.dirname,
+        // None of the rules reads doc comments.
+        jsDocParsingMode: 'none',
+      },
     },
     rules: {
       '@typescript-eslint/switch-exhaustiveness-check': [
@@ -310,4 +327,5 @@ export default tseslint.config(
       '@typescript-eslint/unbound-method': 'off',
     },
   },
+  hasTypedTests ? [] : untypedTests,
 )
