@@ -1,7 +1,7 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { Machine, type Program } from '../../packages/toolkit/test/support/processes.ts'
+import { Machine, MEMBER, type Program } from '../../packages/toolkit/test/support/processes.ts'
 import { freePort } from '../../scripts/testing/free-port.mjs'
 
 const path = (name: string): string => join(import.meta.dirname, '../..', name)
@@ -20,9 +20,9 @@ afterEach(async () => {
 
 /** Starts a program of a page in two terminals, the second one when the first is there. */
 async function twice(page: string, index = 0, ports: number[] = []): Promise<[Program, Program]> {
-  const folder = path('node_modules/.cache/site-programs')
-  mkdirSync(folder, { recursive: true })
-  const file = `${folder}/${page.replaceAll('/', '-')}-${index}.mjs`
+  // A program in this folder loads the built packages, as a reader's does, and not their sources.
+  const folder = dirname(MEMBER)
+  const file = join(folder, `${page.replaceAll('/', '-')}-${index}.mjs`)
   writeFileSync(file, programsOf(page)[index])
   const shop = machine.checkout('shop')
   const start = async (port?: number): Promise<Program> => {
