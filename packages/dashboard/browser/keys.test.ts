@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { slowIt } from '../../../test/support/variants.ts'
 import { Agent, Cluster } from './agent.ts'
 import { confirmStep, Pages, row, violations, visit } from './pages.ts'
 
@@ -151,8 +152,9 @@ describe('the Keys view of an agent without a store', () => {
   })
 })
 
-describe('after a key is written from the dashboard,', () => {
-  it('the page shows when the write reached each member, and can replay the propagation in slow motion', async () => {
+slowIt(
+  'after a key is written from the dashboard, the page shows when the write reached each member, and can replay the propagation in slow motion',
+  async () => {
     await put(here, 'followed', 'one')
     const page = await pages.open(`${here.url}/#/keys/followed`)
     await page.getByLabel('Value', { exact: true }).fill('two')
@@ -163,8 +165,8 @@ describe('after a key is written from the dashboard,', () => {
     expect(await page.locator('.held .has').count()).toBe(2)
     await page.waitForTimeout(4_500)
     expect(await violations(page)).toEqual([])
-  })
-})
+  },
+)
 
 describe('the dashboard with a full store', () => {
   it('shows why a write failed and what to do', async () => {

@@ -1,5 +1,4 @@
 import { join } from 'node:path'
-import type { AxeResults } from 'axe-core'
 import axe from 'axe-core'
 import {
   type Browser,
@@ -73,8 +72,9 @@ export function row(page: Page, name: string) {
 export async function violations(page: Page): Promise<string[]> {
   await page.evaluate(axe.source)
   const found = await page.evaluate(async () => {
-    const { axe } = globalThis as unknown as { axe: { run(): Promise<AxeResults> } }
-    const { violations } = await axe.run()
+    const inPage = globalThis as unknown as { axe: typeof axe }
+    // Otherwise axe would also describe every element that passes.
+    const { violations } = await inPage.axe.run({ resultTypes: ['violations'] })
     return violations.map(({ id, nodes }) => ({
       id,
       nodes: nodes.map(({ html, failureSummary }) => `${html} ${failureSummary}`),

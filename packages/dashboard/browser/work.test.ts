@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { ON_BUILD } from '../../../test/support/process.ts'
 import { type Program, startProgram } from '../../../test/support/program.ts'
+import { slowIt } from '../../../test/support/variants.ts'
 import { Agent } from './agent.ts'
 import { Pages, row, screenshot, violations, visit } from './pages.ts'
 
@@ -100,15 +101,18 @@ it("the Work view's search finds a name that is not among the displayed rows, an
   expect(await page.locator('main img').count()).toBe(0)
 })
 
-it("the dashboard shows a singleton's failed starts, and reports them as a problem", async () => {
-  await shops[0]?.call('failingSingleton', 'indexer')
-  const page = await pages.open(`${agent.url}/#/work`)
-  await expect.poll(() => row(page, 'indexer').innerText()).toMatch(/\d+ in a row/)
-  await visit(page, 'now')
-  await page.getByText('The singleton "indexer" keeps failing at').waitFor()
-})
+slowIt(
+  "the dashboard shows a singleton's failed starts, and reports them as a problem",
+  async () => {
+    await shops[0]?.call('failingSingleton', 'indexer')
+    const page = await pages.open(`${agent.url}/#/work`)
+    await expect.poll(() => row(page, 'indexer').innerText()).toMatch(/\d+ in a row/)
+    await visit(page, 'now')
+    await page.getByText('The singleton "indexer" keeps failing at').waitFor()
+  },
+)
 
-it('the Work view names a process that does not answer', async () => {
+slowIt('the Work view names a process that does not answer', async () => {
   const page = await pages.open(`${agent.url}/#/work`)
   await row(page, 'outbox').waitFor()
   shops[1]?.signal('SIGSTOP')
