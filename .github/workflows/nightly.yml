@@ -32,10 +32,12 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-      # The command's devDependencies are bundled into it, so users run them too.
+      # The devDependencies of the command and of its page are bundled, so users run them too.
+      # Vite only builds the page.
       - run: |
-          manifest=packages/agent/package.json
-          jq '.dependencies += .devDependencies | del(.devDependencies)' "$manifest" > moved.json
-          mv moved.json "$manifest"
+          for manifest in packages/{agent,dashboard}/package.json; do
+            jq '.dependencies += (.devDependencies | del(.vite)) | del(.devDependencies)' "$manifest" > moved.json
+            mv moved.json "$manifest"
+          done
           npm install --package-lock-only --ignore-scripts --no-audit
       - run: npm audit --omit=dev

@@ -58,8 +58,13 @@ describe('the archive', () => {
     expect(read('licenses/node.txt')).toContain('Node.js is licensed')
     expect(read('licenses/dashboard.txt')).toContain('preact')
     const manifest = readFileSync(join(root, 'packages/agent/package.json'), 'utf8')
+    // The command's devDependencies are bundled into it.
+    const { dependencies, devDependencies } = JSON.parse(manifest)
+    const libraries = Object.keys({ ...dependencies, ...devDependencies }).filter(
+      (name) => !/^(hearsay$|@hearsay\/)/.test(name),
+    )
     // bson comes only with mongodb, and pgpass has its licence only in its README.
-    for (const name of [...Object.keys(JSON.parse(manifest).dependencies), 'bson', 'pgpass']) {
+    for (const name of [...libraries, 'bson', 'pgpass']) {
       expect(read('licenses/packages.txt')).toContain(`# ${name} `)
     }
   })
