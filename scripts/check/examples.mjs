@@ -42,6 +42,9 @@ const examples = {
   ],
 }
 
+/** Other tests run the code of these examples, so only `--all` starts them here. */
+const testedElsewhere = ['production', 'object-index', 'mempool']
+
 /** `npm run example` loads the sources anew in each process, so CI starts only one example that way. */
 function runExample(name) {
   return IS_ALL || name === 'outbox'
@@ -56,6 +59,7 @@ export async function runExamples() {
   if (installed !== undefined) console.log(installed)
   const results = []
   for (const [name, expected] of Object.entries(examples)) {
+    if (!IS_ALL && testedElsewhere.includes(name)) continue
     const { code, lines } = await runExample(name)
     const missing = expected.filter((each) => !lines.some((line) => each.test(line)))
     for (const each of missing) console.error(`${name} wrote no line like ${each}`)

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { IS_ALL } from '../../test/support/variants.ts'
+import { variants } from '../../test/support/variants.ts'
 import { add, outcome, root, run } from './commands.mjs'
 
 const suite = join(root, 'packages/toolkit/test/next')
@@ -18,7 +18,7 @@ const builds = {
     ['edge', '--no-lint'],
     ['edge', '--no-lint', '--turbopack'],
   ],
-  16: [['app'], ['edge'], ...(IS_ALL ? [['edge', '--webpack']] : [])],
+  16: variants(['app'], ['edge'], ['edge', '--webpack']),
 }
 
 /** `hearsay/next` in real applications: installed, built, and run as several processes. */

@@ -6,8 +6,6 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { root } from './tarballs.mjs'
 
-const tools = ['esbuild@0.28', 'jest@30', 'vitest@5', '@types/node@26']
-
 const projects = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
 process.on('exit', () => rmSync(projects, { recursive: true, force: true }))
 
@@ -19,7 +17,7 @@ export function emptyProject() {
 }
 
 /** @returns the folder of a project with the tarballs, tools, compilers and the programs of test/packaging/tarballs */
-export function install(tarballs, compilers) {
+export function install(tarballs, tools, compilers) {
   const folder = emptyProject()
   cpSync(join(root, 'test/packaging/tarballs'), folder, { recursive: true })
   npmInstall(folder, [

@@ -34,14 +34,19 @@ for (const tarball of tarballs) {
 }
 
 const compilersOf = compilers(values.short)
-const project = install(tarballs, Object.keys(compilersOf))
+// Jest is a large install, and the suite `runners` already uses it.
+const hasJest = !values.short
+const tools = ['esbuild@0.28', 'vitest@5', '@types/node@26', ...(hasJest ? ['jest@30'] : [])]
+const project = install(tarballs, tools, Object.keys(compilersOf))
 for (const [version, resolutions] of Object.entries(compilersOf)) {
   const checks = resolutions.map((resolution) =>
     expect(`TypeScript ${version}, ${resolution}`, () => typesHold(project, version, resolution)),
   )
   await Promise.all(checks)
 }
-for (const [what, program] of isolatedPrograms(project)) await expect(what, program)
+for (const [what, program] of isolatedPrograms(project)) {
+  if (hasJest || what !== 'Jest') await expect(what, program)
+}
 
 const { passed, failed } = counts
 console.log(`${passed} passed, ${failed} failed`)

@@ -1,4 +1,4 @@
-// A process of redis.suite.ts. Its argument is `redis` or `hearsay`, and each host gets that transport.
+// A process of redis.slow.suite.ts. Its argument, `redis` or `hearsay`, is each host's transport.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { setImmediate as turn } from 'node:timers/promises'

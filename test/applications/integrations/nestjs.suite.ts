@@ -5,7 +5,7 @@ import { io } from 'socket.io-client'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { dueOfCron } from '../../../packages/toolkit/src/adapters/nestjs/due.ts'
 import { defer, installNpm, Process, root, run, startProgram, until } from '../../support/index.ts'
-import { variants } from '../../support/variants.ts'
+import { IS_ALL, slowIt, variants } from '../../support/variants.ts'
 import { createProject } from './project.ts'
 
 const own = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets']
@@ -24,7 +24,8 @@ describe.each(majors)(
 
     beforeAll(async () => {
       const nest = [...own.map((name) => `${name}@${major}`), `schedule@${schedule}`, 'throttler@6']
-      const others = ['reflect-metadata', 'rxjs', '@types/node@26', 'esbuild@0.28', ...jest]
+      const tools = IS_ALL ? ['esbuild@0.28', ...jest] : []
+      const others = ['reflect-metadata', 'rxjs', '@types/node@26', ...tools]
       installed = await installNpm(
         `nestjs-${major}`,
         ...nest.map((each) => `@nestjs/${each}`),
@@ -163,7 +164,7 @@ describe.each(majors)(
       })
     })
 
-    it('serves a gateway from a bundle that is placed next to node_modules', async () => {
+    slowIt('serves a gateway from a bundle that is placed next to node_modules', async () => {
       const absent = ['class-validator', 'class-transformer', '@nestjs/microservices']
       const flags = ['--bundle', '--platform=node', '--keep-names', '--outfile=bundle.cjs']
       const esbuild = join(installed, 'node_modules/.bin/esbuild')
@@ -172,15 +173,17 @@ describe.each(majors)(
       expect(await run([process.execPath, 'bundle.cjs'], { cwd: project })).toBe('200')
     })
 
-    it.runIf(jest.length > 0)('serves a gateway in Jest 29', async () => {
-      const config = JSON.stringify({
-        transform: {},
-        testRegex: 'nest-gateway.cjs$',
-        moduleFileExtensions: ['js', 'cjs', 'json'],
+    if (jest.length > 0) {
+      slowIt('serves a gateway in Jest 29', async () => {
+        const config = JSON.stringify({
+          transform: {},
+          testRegex: 'nest-gateway.cjs$',
+          moduleFileExtensions: ['js', 'cjs', 'json'],
+        })
+        const command = [process.execPath, join(installed, 'node_modules/jest/bin/jest.js')]
+        await run([...command, '--config', config], { cwd: project })
       })
-      const command = [process.execPath, join(installed, 'node_modules/jest/bin/jest.js')]
-      await run([...command, '--config', config], { cwd: project })
-    })
+    }
 
     it('computes the scheduled time of a cron job whose timer fired late', () => {
       const { CronJob } = createRequire(join(installed, 'package.json'))('cron')

@@ -10,6 +10,7 @@ import { expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { programsIn } from '../../../scripts/check/documents.mjs'
 import { createNetwork, defer, Process, root } from '../../support/index.ts'
+import { slowIt } from '../../support/variants.ts'
 
 const PORT = 3000
 
@@ -45,20 +46,23 @@ async function start(guide, text, count, addition = '') {
   return replicas
 }
 
-it("the health guide's program exits on SIGTERM while a WebSocket and an event stream are open", async () => {
-  const addition = `
+slowIt(
+  "the health guide's program exits on SIGTERM while a WebSocket and an event stream are open",
+  async () => {
+    const addition = `
     server.on('upgrade', (_, socket) => socket.write('HTTP/1.1 101 Switching Protocols\\r\\n\\r\\n'))
     server.prependListener('request', (_, response) => {
       response.write('event')
       response.end = () => {}
     })`
-  const [leaving] = await start('health', 'notifyPm2', 1, addition)
-  const socket = connect(PORT, leaving.address.split(':')[0]).on('error', () => undefined)
-  socket.write('GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n')
-  const events = get(`http://${leaving.address}/`).on('error', () => undefined)
-  await Promise.all([once(socket, 'data'), once(events, 'response')])
-  expect(await leaving.stop()).toBe(0)
-})
+    const [leaving] = await start('health', 'notifyPm2', 1, addition)
+    const socket = connect(PORT, leaving.address.split(':')[0]).on('error', () => undefined)
+    socket.write('GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n')
+    const events = get(`http://${leaving.address}/`).on('error', () => undefined)
+    await Promise.all([once(socket, 'data'), once(events, 'response')])
+    expect(await leaving.stop()).toBe(0)
+  },
+)
 
 async function enter({ address }) {
   const socket = new WebSocket(`ws://${address}/lobby`)

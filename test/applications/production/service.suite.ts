@@ -3,7 +3,7 @@
 import { availableParallelism, loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { ON_SOURCES, root, run, until } from '../../support/index.ts'
+import { ON_BUILD, root, run, until } from '../../support/index.ts'
 import { IS_ALL, slowIt } from '../../support/variants.ts'
 import { PORT, REPORT_MS, type Service, startService } from './service.ts'
 import {
@@ -81,7 +81,7 @@ async function expectAllHeard({ chatters }: Traffic, isExcused: Excuse = () => f
 
 it('the production example passes its unit test', async () => {
   const file = 'examples/production/test/app.test.ts'
-  const output = await run([process.execPath, ...ON_SOURCES, '--test-reporter=tap', file], {
+  const output = await run([process.execPath, ...ON_BUILD, '--test-reporter=tap', file], {
     cwd: root,
   })
   expect(output).toMatch(/^# pass [1-9]/m)

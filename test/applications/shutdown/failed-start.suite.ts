@@ -23,19 +23,21 @@ describe.each(
 )('%s', (_, env, reason) => {
   const failure = { code: 1, output: expect.stringContaining(reason) }
 
-  it.each([
-    ['caches.md', 'bentocache'],
-    ['caches.md', 'cacheable'],
-    ['crossws.md', 'hearsaySync'],
-    ['graphql.md', 'createSchema'],
-    ['mqtt.md', 'Aedes'],
-    ['node-cron.md', 'setRunCoordinator'],
-    ['node-cron.md', 'noOverlap'],
-    ['rate-limits.md', 'ExpressStore'],
-    ['rate-limits.md', 'FastifyStore'],
-    ['rate-limits.md', 'RateLimiterHearsay'],
-    ['socket.io.md', 'createAdapter'],
-  ])('the program in %s that uses %s ends with the reason', async (page, having) => {
+  it.each(
+    variants(
+      ['socket.io.md', 'createAdapter'],
+      ['caches.md', 'bentocache'],
+      ['caches.md', 'cacheable'],
+      ['crossws.md', 'hearsaySync'],
+      ['graphql.md', 'createSchema'],
+      ['mqtt.md', 'Aedes'],
+      ['node-cron.md', 'setRunCoordinator'],
+      ['node-cron.md', 'noOverlap'],
+      ['rate-limits.md', 'ExpressStore'],
+      ['rate-limits.md', 'FastifyStore'],
+      ['rate-limits.md', 'RateLimiterHearsay'],
+    ),
+  )('the program in %s that uses %s ends with the reason', async (page, having) => {
     expect(await start(blockOf(`adapters/${page}`, having), env)).toEqual(failure)
   })
 

@@ -6,17 +6,20 @@ import { io } from 'socket.io-client'
 import { expect, it } from 'vitest'
 import WebSocket from 'ws'
 import { defer, Process, until } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 import { blockOf, more, projectOf, repeat, startPair, withPlainLeave } from './pages.ts'
 
 const asShown = (program: string) => program
 const unhandled = (program: string) => program.replace(/^cluster\.shutDownOnSignal\(.*$/m, '')
 const range = (length: number) => Array.from({ length }, (_, index) => index)
 
-it.each([
-  ['guides/health.md', '/ready'],
-  ['adapters/caches.md', 'bentocache'],
-  ['adapters/caches.md', 'cacheable'],
-])('the example in %s that uses %s answers every request during a deploy', async (page, having) => {
+it.each(
+  variants(
+    ['guides/health.md', '/ready'],
+    ['adapters/caches.md', 'bentocache'],
+    ['adapters/caches.md', 'cacheable'],
+  ),
+)('the example in %s that uses %s answers every request during a deploy', async (page, having) => {
   const { balancer, deploy } = await startPair(blockOf(page, having))
   const statuses = []
   const clients = ['GET', 'GET', 'DELETE'].map((method) =>
@@ -33,7 +36,7 @@ it.each([
   expect(new Set(statuses)).toEqual(new Set([200]))
 })
 
-it.each(['ExpressStore', 'FastifyStore', 'RateLimiterHearsay'])(
+it.each(variants('ExpressStore', 'FastifyStore', 'RateLimiterHearsay'))(
   'a client that is rate-limited by %s stays blocked during and after a deploy',
   async (having) => {
     const { balancer, deploy } = await startPair(blockOf('adapters/rate-limits.md', having))
@@ -53,8 +56,10 @@ it.each(['ExpressStore', 'FastifyStore', 'RateLimiterHearsay'])(
 
 it.each([
   ['as shown', asShown, 0],
-  ['with a plain leave()', withPlainLeave, 0],
-  ['without any shutdown code', unhandled, 143],
+  ...variants(
+    ['without any shutdown code', unhandled, 143],
+    ['with a plain leave()', withPlainLeave, 0],
+  ),
 ])(
   'clients recover from a deploy and get each message once when the Socket.IO example runs %s',
   async (_, change, code) => {
@@ -87,10 +92,7 @@ it.each([
   },
 )
 
-it.each([
-  ['as shown', asShown],
-  ['with a plain leave()', withPlainLeave],
-])(
+it.each(variants(['as shown', asShown], ['with a plain leave()', withPlainLeave]))(
   'every acknowledged message reaches the other broker during a deploy when the aedes example runs %s',
   async (_, change) => {
     const { stays, old, deploy } = await startPair(change(blockOf('adapters/mqtt.md', 'Aedes')))
@@ -117,7 +119,7 @@ it.each([
   },
 )
 
-it.each(['hearsaySync', 'WebSocketServer'])(
+it.each(variants('hearsaySync', 'WebSocketServer'))(
   "a deploy disconnects a client of the WebSocket example, and the client then gets its room's messages from the other server (library: %s)",
   async (having) => {
     const { stays, balancer, deploy } = await startPair(blockOf('adapters/crossws.md', having))
@@ -168,7 +170,7 @@ it('GraphQL: a deploy disconnects a subscription instead of completing it, and n
   expect(events.join('')).not.toContain('complete')
 })
 
-it.each(['setRunCoordinator', 'noOverlap'])(
+it.each(variants('setRunCoordinator', 'noOverlap'))(
   'node-cron with %s: running jobs finish on shutdown, and the other replica takes over',
   async (having) => {
     const cwd = projectOf({ 'main.mjs': blockOf('adapters/node-cron.md', having) })

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { expect, it } from 'vitest'
 import { defer, Process, temporaryFolder, until } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
 
 /** TLS with a pre-shared key, which needs no certificate. */
 const tlsOptions = { ciphers: 'PSK+HIGH', maxVersion: 'TLSv1.2' } as const
@@ -27,11 +28,13 @@ function accepts(address): Promise<boolean> {
   })
 }
 
-it.each([
-  ['on ports', () => ({})],
-  ['on Unix sockets', () => ({ folder: temporaryFolder() })],
-  ['in a worker of node:cluster', () => ({ isWorker: true })],
-])(
+it.each(
+  variants(
+    ['on ports', () => ({})],
+    ['on Unix sockets', () => ({ folder: temporaryFolder() })],
+    ['in a worker of node:cluster', () => ({ isWorker: true })],
+  ),
+)(
   'with every kind of server %s, the shutdown finishes the requests, and waits for no other client',
   async (_, setup) => {
     const env = { SETUP: JSON.stringify({ tlsOptions, ...setup() }) }

@@ -9,6 +9,7 @@ import {
   startProgram,
   until,
 } from '../../support/index.ts'
+import { slowIt } from '../../support/variants.ts'
 import { holdImport, shellOn } from './shell.ts'
 
 it('the inspection commands work without an agent, and leave no trace in the cluster', async () => {
@@ -111,42 +112,45 @@ it('the inspection commands work without an agent, and leave no trace in the clu
   expect((await hearsay('forget', 'shop-2')).code).toBe(1)
 })
 
-it("the inspection commands find the processes through PostgreSQL, behind a firewall that opens only the processes' ports", async () => {
-  const [network, postgres] = await Promise.all([createNetwork(), startPostgres()])
-  const hosts = network.hosts(2)
-  const env = {
-    HEARSAY_JOIN: undefined,
-    HEARSAY_COORDINATOR: postgres.url.replace('127.0.0.1', network.gateway),
-  }
-  for (const host of hosts)
-    host.drop('ct state new meta l4proto { tcp, udp } th dport != { 7946, 8946 }')
-  const members = await Promise.all(hosts.map((host) => startMember({ host, env })))
-  const holder = await members[1].run(holdImport, 2)
-  const hearsay = shellOn({ host: hosts[0], env })
-  expect(await hearsay('locks', '-o', 'ndjson')).toMatchObject({
-    code: 0,
-    rows: [{ name: 'import', holder }],
-  })
-  const { code, text } = await hearsay('doctor', '-o', 'table')
-  expect(code).toBe(0)
-  expect(text.trim().split('\n').sort()).toEqual([
-    'All 2 members are heard.',
-    expect.stringMatching(/^Cluster ".+", joined at \S+:7946\.$/),
-  ])
-  const stranger = await shellOn({ host: hosts[0], env: { ...env, HEARSAY_LABEL: 'blog' } })(
-    'locks',
-  )
-  expect(stranger).toMatchObject({
-    code: 3,
-    text: expect.stringContaining('No process of "blog" was found'),
-  })
-  for (const member of members) {
-    await until('the visitors have gone', () =>
-      member.run((cluster) => cluster.members.length === 2),
+slowIt(
+  "the inspection commands find the processes through PostgreSQL, behind a firewall that opens only the processes' ports",
+  async () => {
+    const [network, postgres] = await Promise.all([createNetwork(), startPostgres()])
+    const hosts = network.hosts(2)
+    const env = {
+      HEARSAY_JOIN: undefined,
+      HEARSAY_COORDINATOR: postgres.url.replace('127.0.0.1', network.gateway),
+    }
+    for (const host of hosts)
+      host.drop('ct state new meta l4proto { tcp, udp } th dport != { 7946, 8946 }')
+    const members = await Promise.all(hosts.map((host) => startMember({ host, env })))
+    const holder = await members[1].run(holdImport, 2)
+    const hearsay = shellOn({ host: hosts[0], env })
+    expect(await hearsay('locks', '-o', 'ndjson')).toMatchObject({
+      code: 0,
+      rows: [{ name: 'import', holder }],
+    })
+    const { code, text } = await hearsay('doctor', '-o', 'table')
+    expect(code).toBe(0)
+    expect(text.trim().split('\n').sort()).toEqual([
+      'All 2 members are heard.',
+      expect.stringMatching(/^Cluster ".+", joined at \S+:7946\.$/),
+    ])
+    const stranger = await shellOn({ host: hosts[0], env: { ...env, HEARSAY_LABEL: 'blog' } })(
+      'locks',
     )
-    expect(member.events.filter(({ type }) => type === 'fail')).toEqual([])
-  }
-})
+    expect(stranger).toMatchObject({
+      code: 3,
+      text: expect.stringContaining('No process of "blog" was found'),
+    })
+    for (const member of members) {
+      await until('the visitors have gone', () =>
+        member.run((cluster) => cluster.members.length === 2),
+      )
+      expect(member.events.filter(({ type }) => type === 'fail')).toEqual([])
+    }
+  },
+)
 
 it("the CLI commands use an agent at the default address, and that agent protects the application's maps from invalid writes", async () => {
   const network = await createNetwork()

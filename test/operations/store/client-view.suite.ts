@@ -6,7 +6,7 @@ import { Generator } from '../../../packages/virtual/src/generator.ts'
 import { build } from '../../compatibility/interop/support/go.ts'
 import { buildRelease } from '../../compatibility/upgrade/release.ts'
 import { hearsayOf, Process, startAgent, temporaryFolder, until } from '../../support/index.ts'
-import { variants } from '../../support/variants.ts'
+import { slowIt, variants } from '../../support/variants.ts'
 import { type Asked, Backend, expectAsAsked, roundRobin } from './clients.ts'
 
 const { COMMIT } = process.env
@@ -96,33 +96,36 @@ it.for(variants([3, 'on disk', readKey], [2, 'in memory', readAsInGo]))(
 )
 
 // This wire has no order, so each key is written once.
-it('an agent and a Go member both end up with every key that was written to either of them', async () => {
-  const agent = await startAgent(['--kv', 'go-example'], { hearsay })
-  const go = new Process([await build('example'), '-name=go', `-members=${agent.gossip}`])
-  await go.printed(/^http /)
-  await agent.printed(/"event":"join","member":{"name":"go"/)
-  const [, address] = /^http (\S+)/m.exec(go.output)
-  const backends = [new Backend(agent.url), new Backend(`http://${address}`)]
+slowIt(
+  'an agent and a Go member both end up with every key that was written to either of them',
+  async () => {
+    const agent = await startAgent(['--kv', 'go-example'], { hearsay })
+    const go = new Process([await build('example'), '-name=go', `-members=${agent.gossip}`])
+    await go.printed(/^http /)
+    await agent.printed(/"event":"join","member":{"name":"go"/)
+    const [, address] = /^http (\S+)/m.exec(go.output)
+    const backends = [new Backend(agent.url), new Backend(`http://${address}`)]
 
-  const clients = Array.from({ length: 100 }, (): Asked => new Map())
-  const running = clients.map(async (asked, id) => {
-    const next = roundRobin(backends, id)
-    for (let round = 0; round < 40; round++) {
-      const key = `${id}-${round}`
-      const isSmall = round < 2
-      const value = key.padEnd(isSmall ? 0 : 2_000, 'v')
-      // The Go example itself never sends a value that fits into no packet.
-      const backend = isSmall ? next() : backends[0]
-      const { status, body } = await backend.send(
-        round % 4 === 3
-          ? { method: 'PUT', path: `/v1/kv/${key}`, body: value }
-          : { path: `/add?key=${key}&val=${value}` },
-      )
-      expect(status, body).toBe(200)
-      asked.set(key, value)
-    }
-  })
-  await Promise.all(running)
+    const clients = Array.from({ length: 100 }, (): Asked => new Map())
+    const running = clients.map(async (asked, id) => {
+      const next = roundRobin(backends, id)
+      for (let round = 0; round < 40; round++) {
+        const key = `${id}-${round}`
+        const isSmall = round < 2
+        const value = key.padEnd(isSmall ? 0 : 2_000, 'v')
+        // The Go example itself never sends a value that fits into no packet.
+        const backend = isSmall ? next() : backends[0]
+        const { status, body } = await backend.send(
+          round % 4 === 3
+            ? { method: 'PUT', path: `/v1/kv/${key}`, body: value }
+            : { path: `/add?key=${key}&val=${value}` },
+        )
+        expect(status, body).toBe(200)
+        asked.set(key, value)
+      }
+    })
+    await Promise.all(running)
 
-  await expectAsAsked(backends, clients, readAsInGo)
-})
+    await expectAsAsked(backends, clients, readAsInGo)
+  },
+)

@@ -1,5 +1,5 @@
 // Makes each file operation of an opening, a repair or a write fail in turn, or kills the process there.
-// CI tries every few operations for four pairs of a situation and a fault. `--all` tries every one.
+// CI tries every few operations for three pairs of a situation and a fault. `--all` tries every one.
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { installDebian, run, temporaryFolder } from '../../support/index.ts'
@@ -20,7 +20,6 @@ const situations = [
 const faults = ['error', 'outage', 'full', 'kill']
 const all = situations.flatMap((situation) => faults.map((fault) => [situation, fault, 1]))
 const quick = [
-  ['a start after a power failure', 'error', 3],
   ['a failed sync', 'outage', 1],
   ['a flipped bit in the database', 'full', 5],
   ['a broken header of the log', 'kill', 11],

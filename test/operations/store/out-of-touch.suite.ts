@@ -10,6 +10,7 @@ import {
   until,
 } from '../../support/index.ts'
 import { StallGroup } from '../../support/stalls.ts'
+import { slowIt } from '../../support/variants.ts'
 import { untilWatched } from '../../support/watches.ts'
 
 const TOKEN = 'a-token-for-this-test'
@@ -62,7 +63,7 @@ it('the agent that stopped first refuses conditional writes until the last one i
   expect(await (await call(first, '/v1/kv/n')).text()).toBe('4')
 })
 
-it('an agent whose peer is gone for good goes on after `hearsay forget`', async () => {
+slowIt('an agent whose peer is gone for good goes on after `hearsay forget`', async () => {
   const { agents, start } = await agentsWithDisks(2)
   await stopInTurn(agents)
   const first = await start(0)
@@ -72,7 +73,7 @@ it('an agent whose peer is gone for good goes on after `hearsay forget`', async 
   expect((await add(first)).status).toBe(200)
 })
 
-it('an agent whose peer is gone for good goes on without members.json and --join', async () => {
+slowIt('an agent whose peer is gone for good goes on without members.json and --join', async () => {
   const { agents, folders, start } = await agentsWithDisks(2)
   await stopInTurn(agents)
   rmSync(join(folders[0], 'members.json'))

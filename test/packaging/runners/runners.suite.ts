@@ -7,9 +7,9 @@ import { IS_ALL, variants } from '../../support/variants.ts'
 import { unpackInto } from '../toolchains/project.ts'
 
 const node = process.execPath
-const doms = ['jsdom@31', 'global-jsdom@31', 'happy-dom@21']
+const others = IS_ALL ? ['vitest@5', 'jsdom@31', 'global-jsdom@31', 'happy-dom@21'] : []
 const tools = {
-  newest: ['jest@30', 'jest-environment-jsdom@30', 'vitest@5', ...doms],
+  newest: ['jest@30', 'jest-environment-jsdom@30', ...others],
   // Its jsdom lacks much of `AbortSignal` and `URL`.
   older: ['jest@29', 'jest-environment-jsdom@29'],
 }
@@ -33,8 +33,8 @@ vitest.push('--config=vitest.config.mjs')
 vitest.push('--fsModuleCachePath=.vitest-cache')
 const nodeTest = ['--test', '--test-reporter=tap']
 
-// Without `--all`, each runner and each DOM has one turn.
-const runs = [
+// Jest with jsdom replaces the most globals. The check `tarballs` also uses the other two runners.
+const runs = variants(
   ['Jest 30 with jsdom', 'newest', [...jest, '--env=jsdom']],
   ['Vitest with happy-dom', 'newest', [...vitest, '--environment=happy-dom']],
   ['node:test', 'newest', nodeTest],
@@ -44,17 +44,14 @@ const runs = [
   ['Vitest', 'newest', vitest],
   ['Vitest with jsdom', 'newest', [...vitest, '--environment=jsdom']],
   ['node:test with jsdom', 'newest', ['--import=global-jsdom/register', ...nodeTest]],
-] as const
-
-it.for(runs.slice(0, IS_ALL ? undefined : 3))(
-  'every package works under %s',
-  async ([name, age, command]) => {
-    const env = { HAS_DOM: String(name.endsWith('dom')), NO_COLOR: '1' }
-    const tests = new Process([node, ...command, 'packages.test.js'], { cwd: projects[age], env })
-    expect(await tests.ended).toBe(0)
-    expect(tests.output).toMatch(/(?:Tests:? +|# pass )25\b/)
-  },
 )
+
+it.for(runs)('every package works under %s', async ([name, age, command]) => {
+  const env = { HAS_DOM: String(name.endsWith('dom')), NO_COLOR: '1' }
+  const tests = new Process([node, ...command, 'packages.test.js'], { cwd: projects[age], env })
+  expect(await tests.ended).toBe(0)
+  expect(tests.output).toMatch(/(?:Tests:? +|# pass )25\b/)
+})
 
 it('a member joins and closes if the mock timers of node:test were enabled before it loaded', async () => {
   expect(await run([node, 'mocked-first.js'], { cwd: projects.newest })).toBe('closed')

@@ -9,9 +9,8 @@ const tools = [
   // Nitro brings an older one, which the adapter would refuse.
   'crossws@0.4',
   'esbuild@0.28',
-  'jest@30',
   'vite@8',
-  ...(IS_ALL ? ['nitro@3', 'nitropack@2', 'webpack@5'] : []),
+  ...(IS_ALL ? ['jest@30', 'nitro@3', 'nitropack@2', 'webpack@5'] : []),
 ]
 const folders = ['toolkit', 'memberlist', 'kv', 'serf']
 

@@ -30,8 +30,7 @@ describe('every entry point works', () => {
   const works = `${entryPoints.length} entry points, heard hello, kept a key`
 
   it.for([
-    'esbuild esm production',
-    ...variants('esbuild cjs production minified', 'esbuild esm'),
+    ...variants('esbuild esm production', 'esbuild cjs production minified', 'esbuild esm'),
     ...variants('vite', 'vite minified', 'esbuild esm minified', 'webpack', 'webpack minified'),
   ])('bundled by %s', async (words) => {
     const bundler = words.split(' ')
@@ -55,7 +54,7 @@ describe('every entry point works', () => {
     })
   }
 
-  it('in Jest', async () => {
+  slowIt('in Jest', async () => {
     // Jest cannot require a package that has only ES modules, such as Nest 12.
     const names = entryPoints.filter((name) => name !== 'hearsay/nestjs')
     writeFileSync(join(project, 'entries.json'), JSON.stringify(names))
@@ -65,9 +64,12 @@ describe('every entry point works', () => {
 })
 
 describe('a process', () => {
-  it.for(['external', 'inlined'])('can be reloaded by Vite when hearsay is %s', async (how) => {
-    expect(await inProject('reload.js', how)).toBe('runs 1\nruns 2\nruns 3\nlisteners 1')
-  })
+  it.for(variants('external', 'inlined'))(
+    'can be reloaded by Vite when hearsay is %s',
+    async (how) => {
+      expect(await inProject('reload.js', how)).toBe('runs 1\nruns 2\nruns 3\nlisteners 1')
+    },
+  )
 
   it('runs no callback in the async context of a request, not even of the request that loaded hearsay', async () => {
     const [one, two] = [1, 2].map(() => start('context', 'context.js'))
@@ -102,7 +104,7 @@ describe('a process', () => {
     expect(await inProject('--input-type=module', '--eval', program)).toBe('0')
   })
 
-  it('with a heap of 64 MiB drops limiter keys instead of aborting', async () => {
+  slowIt('with a heap of 64 MiB drops limiter keys instead of aborting', async () => {
     const program = start('heap', '--max-old-space-size=64', 'many-clients.js')
     expect(await program.ended).toBe(0)
     expect(program.events).toMatchObject([{ keys: 36_700, evicted: 500_000 - 36_700 }])

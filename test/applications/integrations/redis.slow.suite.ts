@@ -12,7 +12,6 @@ import {
   temporaryFolder,
   until,
 } from '../../support/index.ts'
-import { IS_ALL, variants } from '../../support/variants.ts'
 
 const originals = [
   '@graphql-yoga/redis-event-target@4',
@@ -41,8 +40,6 @@ const hosts = [
   { name: 'cacheable', keepsDates: true },
   { name: 'bentocache' },
 ]
-/** All adapters send through topics, so only `--all` goes beyond the first three. */
-const chosen = IS_ALL ? hosts : hosts.slice(0, 3)
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 let program: string
 
@@ -93,8 +90,8 @@ async function start(transport, name) {
 
 // The run on Redis uses none of our code. It shows that the original adapters meet the same
 // expectations.
-describe.each(variants('hearsay', 'redis'))('on %s', (transport) => {
-  it.each(chosen)('$name neither loses nor reorders messages', async (host) => {
+describe.each(['hearsay', 'redis'])('on %s', (transport) => {
+  it.each(hosts)('$name neither loses nor reorders messages', async (host) => {
     const { subscriber, transfer, probe } = await start(transport, host.name)
     const idsOf = (messages) => messages.map(([id]) => id)
     await subscriber.call('subscribe', ['a', 'b'])
