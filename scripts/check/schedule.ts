@@ -37,8 +37,9 @@ export async function schedule(
     }
   }
   await drain(plan.first, PROMPT)
-  const onSources = drain(plan.onSources, PROMPT)
-  await Promise.all([drain(plan.building, PATIENT), drain(plan.installs, PATIENT)])
+  const installs = drain(plan.installs, PATIENT)
+  const onSources = installs.then(() => drain(plan.onSources, PROMPT))
+  await Promise.all([drain(plan.building, PATIENT), installs])
 
   const siteBuild = drain(plan.siteBuild, IDLE)
   const untimed = [drain(plan.untimed, IDLE), siteBuild.then(() => drain(plan.untimed, IDLE))]

@@ -36,6 +36,7 @@ const PACKAGES = {
   'redis-server': 'redis-server',
   serf: 'serf',
   setpriv: 'util-linux',
+  strace: 'strace',
   'systemd-analyze': 'systemd',
   unshare: 'util-linux',
   wine: 'wine',
