@@ -1,10 +1,10 @@
 import tseslint from 'typescript-eslint'
 
 /**
- * The types of tests take much of ESLint's time. So the checks set CHECK_ALL to 0 unless they have
- * `--all`, and tests then get only the rules that need no types. `npm run lint` applies all rules.
+ * The types of tests take a third of ESLint's time. So `npm run check` gives tests only the rules
+ * that need no types, unless it has `--all`. `npm run lint` applies all rules.
  */
-const hasTypedTests = process.env.CHECK_ALL !== '0'
+const hasTypedTests = process.env.ESLINT_UNTYPED_TESTS === undefined
 const untypedTests = {
   ...tseslint.configs.disableTypeChecked,
   files: ['**/test/**', 'packages/*/browser/**'],

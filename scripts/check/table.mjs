@@ -72,13 +72,20 @@ const byLength = [
 const rankOf = ({ name }) => byLength.indexOf(name.replace(/-slow$/, ''))
 
 const slowInBrowser = [
+  'advice',
+  'application',
   'connection',
   'current',
   'everyone',
   'foreign',
   'in-use',
   'key-list',
+  'notices',
   'now',
+  'overwriting',
+  'rotation',
+  'saving',
+  'store-states',
   'thousand',
 ].map((name) => `${name}.test.ts`)
 const fuzz = (...flags) => typeScriptTool('scripts/testing/fuzz.mjs', ...flags)
@@ -94,7 +101,7 @@ const onSlowLines = (...flags) =>
 /** It has the machine to itself, as it has for a contributor. */
 const first = [check('sources', 'unit', unitTests)]
 
-/** All later lists wait for these two, except `onSources`. */
+/** All later lists wait for these two, but `onSources` only for the installs. */
 const building = [
   check('sources', 'types', () => tool('node_modules/@typescript/native/bin/tsc', '-b')),
   check('sources', 'build', () => npmScript('build')),
@@ -142,9 +149,10 @@ const patient = suites
 
 /** They need no real time, and run on what is left of the processor. */
 const untimed = [
-  check('sources', 'eslint', () =>
-    tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.'),
-  ),
+  check('sources', 'eslint', () => {
+    if (!IS_ALL) process.env.ESLINT_UNTYPED_TESTS = '1'
+    return tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.')
+  }),
   // It comes early, since it fills Go's cache for the suites.
   check('manual', 'migration-table', migration),
   check('sources', 'simulations', simulations),
@@ -225,7 +233,7 @@ export const table = {
 /** All at once, since checks that run side by side would wait for each other's apt-get. */
 async function installPrograms() {
   const servers = ['pg_createcluster', 'pgbouncer', 'redis-server', 'prometheus-alertmanager']
-  const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'systemd-analyze']
+  const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'strace', 'systemd-analyze']
   if (IS_ALL) tools.push('mariadbd-safe', 'dockerd', 'iptables', 'mmdebstrap', 'wine', 'ld')
   if (IS_ALL) tools.push('containerd', 'conntrack', 'host-local')
   // Each check says for itself what it lacks.

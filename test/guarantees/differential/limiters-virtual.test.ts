@@ -1,5 +1,5 @@
 // @module-tag simulation
-// The programs of limiters.suite.ts in virtual time, on hosts whose clocks are hours apart. A single
+// The programs of limiters.slow.suite.ts in virtual time, on hosts whose clocks are hours apart. A single
 // process stands in for Redis: that suite shows that it gives the same answers.
 import { afterAll, expect, it } from 'vitest'
 import { ExpressStore } from '../../../packages/toolkit/src/adapters/rate-limit.ts'
