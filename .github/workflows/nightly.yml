@@ -11,7 +11,7 @@ jobs:
     with:
       flags: --all --nightly
       minutes: 330
-  # Every pair of faults at the statements of a lock. The unit tests try each fault alone.
+  # Every pair of faults at the statements of a lock. The job `all` tries each fault alone.
   leases:
     runs-on: ubuntu-24.04
     timeout-minutes: 240

@@ -1,4 +1,4 @@
-// CI checks each promise once. Further engines, releases and runtimes wait for `--all`.
+// CI checks the main promises once. Further engines, releases and runtimes wait for `--all`.
 import { it } from 'vitest'
 
 /** `npm run check -- --all` sets this variable. Set it yourself for `npm run suite`. */
@@ -10,6 +10,6 @@ export function variants<const Variant>(first: Variant, ...others: Variant[]): V
 }
 
 /** A test that only `--all` runs. CI does not list it as skipped, since nothing is missing there. */
-export function slowIt(name: string, test: () => Promise<void> | void): void {
-  if (IS_ALL) it(name, test)
+export function slowIt(name: string, test: () => Promise<void> | void, timeoutMs?: number): void {
+  if (IS_ALL) it(name, test, timeoutMs)
 }

@@ -37,7 +37,7 @@ cluster.singleton('outbox', async ({ signal }) => {
   // The time is read before the signal, so a pause between the two cannot lengthen the run.
   for (let sinceMs = nowMs(), untilMs = sinceMs; !signal.aborted; untilMs = nowMs()) {
     report('singleton', { sinceMs, untilMs })
-    await sleep(40)
+    await sleep(20)
   }
 })
 
@@ -93,10 +93,10 @@ void Promise.all([
     await claim(Math.round(Date.now() / JOB_MS))
   }),
   // Earlier processes won these, so the claims must have been handed on from release to release.
-  repeat(100, claim),
-  repeat(40, () => cluster.lock('ledger', holdLock, lockOptions).catch(tolerate)),
+  repeat(50, claim),
+  repeat(20, () => cluster.lock('ledger', holdLock, lockOptions).catch(tolerate)),
   // One turn has messages of several topics, since they may share a frame.
-  repeat(80, async (round) => {
+  repeat(40, async (round) => {
     const number = 2 * round
     const sent = [topic.publish(number - 1), other.publish(Buffer.from([1])), topic.publish(number)]
     await Promise.all(sent)

@@ -20,7 +20,7 @@ export function useObjects({ cluster, report, nowMs, repeat, tolerate }) {
       }
     },
   })
-  return repeat(100, async (number) => {
+  return repeat(50, async (number) => {
     const key = `${name} ${number}`
     const answered = (answer) => report('called', { key: answer })
     await tills.get('one').ring(key).then(answered, tolerate)

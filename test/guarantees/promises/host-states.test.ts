@@ -1,7 +1,6 @@
 // @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
-import { variants } from '../../support/variants.ts'
 import { nextHolder } from './next-holder.ts'
 import { promises } from './promises.ts'
 import { cutLinks, type HostState, STORES, settingIn } from './virtual.ts'
@@ -41,7 +40,7 @@ const states: Record<string, HostState & { except?: Record<string, string> }> = 
   },
 }
 
-describe.each(variants(...STORES))('with %s', (store) => {
+describe.each(STORES)('with %s', (store) => {
   describe.each(Object.entries(states))('while %s', (_title, state) => {
     const exceptions = Object.keys(state.except ?? {})
     const rows = Object.entries(promises).filter(

@@ -222,12 +222,16 @@ describe('a tolerated violation that is too rare for the sampled seeds', () => {
   }
   const samples = Object.values(usualExcuses)
   const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
+  const rare = Object.keys(EXCUSES).filter(isRare)
 
-  it.each(variants(...Object.keys(EXCUSES).filter(isRare)))(
+  it('has a fixed test plan', () => {
+    expect(Object.keys(pinned)).toEqual(expect.arrayContaining(rare))
+  })
+
+  it.each(variants(...rare))(
     'is triggered by a fixed test plan (%s)',
     { timeout: 600_000 },
     async (name) => {
-      expect(pinned).toHaveProperty(name)
       const { seeds = 2, needing = [seeds, seeds], ...situation } = pinned[name]
       let count = 0
       for (let seed = 1; seed <= seeds; seed++) {
