@@ -105,10 +105,17 @@ it('a stopping agent exits with 0 if its only peer crashes during the handover',
 
 it('no conditional write fails while the only other agent restarts', async () => {
   const { agents, start } = await agentsWithDisks(2)
-  const statuses = new Set()
+  // A starting agent refuses conditions if a peer appears too late for its first copy. It creates an
+  // absent key only once that copy is over.
+  const create = { method: 'PUT', body: '', headers: { 'if-none-match': '*' } }
+  await until('it has started', async () => (await call(agents[0], '/v1/kv/new', create)).ok)
+  const outcomes = new Set()
   const client = { isOver: false }
   const adding = (async () => {
-    while (!client.isOver) statuses.add((await add(agents[0])).status)
+    while (!client.isOver) {
+      const response = await add(agents[0])
+      outcomes.add(response.ok || (await response.text()))
+    }
   })()
   for (let round = 0; round < 2; round++) {
     await agents[1].stop()
@@ -117,5 +124,5 @@ it('no conditional write fails while the only other agent restarts', async () =>
   }
   client.isOver = true
   await adding
-  expect([...statuses]).toEqual([200])
+  expect([...outcomes]).toEqual([true])
 })
