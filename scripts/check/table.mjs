@@ -114,7 +114,7 @@ const installs = [check('support', 'debian', installPrograms)]
 /** They need no build, and use this machine's ports before the next list does. */
 const onSources = [
   check('sources', 'unit-long', longUnitTests),
-  check('compatibility', 'oldest-node', httpOnOldestNode),
+  slow('compatibility', 'oldest-node', httpOnOldestNode),
   slow('compatibility', 'oldest-node-slow', quickOnOldestNode),
 ]
 
@@ -207,7 +207,7 @@ const alone = [
     inBrowser('dashboard', ...slowInBrowser.map((file) => `--exclude=${file}`)),
   ),
   slow('browser', 'dashboard-slow', () => inBrowser('dashboard', ...slowInBrowser)),
-  check('browser', 'simulator-report', () => inBrowser('simulator')),
+  slow('browser', 'simulator-report', () => inBrowser('simulator')),
   check('manual', 'site-programs', sitePrograms),
   ...suites.filter(isAlone),
 ]

@@ -60,8 +60,9 @@ function valuesFor(shape) {
 /** Errors of JavaScript and Node name neither the option nor a remedy. */
 const isRaw = (error) => error instanceof TypeError || error instanceof RangeError
 
-/** These take the same scenario as `simulate`, and run it for each of its many fields. */
-const calls = checkedCalls.filter((call) => IS_ALL || !/simulator:(shrink|traceAround)$/.test(call))
+/** These take a scenario, and run it for each of its many fields. */
+const SIMULATES = /simulator:(simulate|shrink|traceAround)$/
+const calls = checkedCalls.filter((call) => IS_ALL || !SIMULATES.test(call))
 
 it.each(calls)('%s answers no wrong value with a raw error', async (call) => {
   const raw = []

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'

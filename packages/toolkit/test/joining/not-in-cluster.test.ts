@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag all-only
 import { describe, expect, it, vi } from 'vitest'
 import { IS_ALL } from '../../../../test/support/variants.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
