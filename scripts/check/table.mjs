@@ -149,10 +149,7 @@ const patient = suites
 
 /** They need no real time, and run on what is left of the processor. */
 const untimed = [
-  check('sources', 'eslint', () => {
-    if (!IS_ALL) process.env.ESLINT_UNTYPED_TESTS = '1'
-    return tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.')
-  }),
+  check('sources', 'oxlint', () => tool('node_modules/oxlint/bin/oxlint')),
   // It comes early, since it fills Go's cache for the suites.
   check('manual', 'migration-table', migration),
   check('sources', 'simulations', simulations),

@@ -27,7 +27,7 @@ export interface ProcessOptions {
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: tests read events without declaring them
-export type ProcessEvent = Record<string, any> // eslint-disable-line @typescript-eslint/no-explicit-any
+export type ProcessEvent = Record<string, any> // oxlint-disable-line typescript/no-explicit-any
 
 /** The flags that make Node.js take our packages from their sources. */
 export const ON_SOURCES = [

@@ -15,7 +15,7 @@ interface Reply {
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: a test may call a program without naming its type
-type Untyped = Record<string, (...args: any[]) => any> // eslint-disable-line @typescript-eslint/no-explicit-any
+type Untyped = Record<string, (...args: any[]) => any> // oxlint-disable-line typescript/no-explicit-any
 type ArgumentsOf<Export> = Export extends (...args: infer Args) => unknown ? Args : never
 type ResultOf<Export> = Export extends (...args: never[]) => infer Result ? Awaited<Result> : never
 

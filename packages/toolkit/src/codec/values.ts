@@ -386,6 +386,7 @@ function markOf(
 }
 
 export function hasToJson(value: unknown): value is { toJSON(key?: string): unknown } {
+  // oxlint-disable-next-line typescript/no-unnecessary-type-assertion -- `object` has no `toJSON`.
   return typeof value === 'object' && typeof (value as Partial<Date> | null)?.toJSON === 'function'
 }
 

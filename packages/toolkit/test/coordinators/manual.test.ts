@@ -10,7 +10,7 @@ const [, example] = /## Write your own.*?^import .*?$(.*?)^const discovery/ms.ex
 
 const checks = leaseStoreChecks(async () => {
   let now = 0
-  // eslint-disable-next-line @typescript-eslint/no-implied-eval
+  // oxlint-disable-next-line typescript/no-implied-eval
   const store = new Function('Date', `${example}; return leases`)({ now: () => now })
   return { stores: [store, store], advance: async (ms) => (now += ms), close: () => undefined }
 })

@@ -10,7 +10,7 @@ import type { Durations } from './tag-log.ts'
  */
 export interface CacheHandler {
   // biome-ignore lint/suspicious/noExplicitAny: a wrapper returns this as Next.js's own entry type
-  get(key: string, softTags: string[]): Promise<any> // eslint-disable-line @typescript-eslint/no-explicit-any
+  get(key: string, softTags: string[]): Promise<any> // oxlint-disable-line typescript/no-explicit-any
   set(key: string, entry: Promise<unknown>): Promise<void>
   refreshTags(): Promise<void>
   getExpiration(tags: string[]): Promise<number>
