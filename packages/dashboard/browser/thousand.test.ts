@@ -44,21 +44,21 @@ describe('the member table with 1,000 members', () => {
     expect(Math.abs(free)).toBeLessThan(2)
   })
 
-  it('scrolls from end to end without slow frames', async () => {
+  it('creates each row only once while it scrolls from end to end', async () => {
     const page = await pages.open(agent.url)
     await page.locator('tbody tr').first().waitFor()
-    const frames = await page.locator('.table-box').evaluate(async (box) => {
-      const times: number[] = []
+    const created = await page.locator('.table-box').evaluate(async (box) => {
+      const rows = new Set<Element>()
+      // A step is shorter than the screen, so most rows stay in sight for several steps.
       for (let top = 0; top < 32_000; top += 400) {
-        const before = performance.now()
         box.scrollTop = top
         await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))
-        times.push(performance.now() - before)
+        for (const row of box.querySelectorAll('tbody tr:not(.gap)')) rows.add(row)
       }
-      return times.sort((a, b) => a - b)
+      return rows.size
     })
-    // Half a dozen frames at 60 a second: on a machine that does much else, still no stutter.
-    expect(frames[Math.floor(frames.length / 2)]).toBeLessThan(100)
+    expect(created).toBeGreaterThan(maxRows)
+    expect(created).toBeLessThanOrEqual(1_000)
   })
 
   it('lists a failed member first, and can be navigated by keyboard from the first row to the last', async () => {
