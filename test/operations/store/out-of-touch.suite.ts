@@ -114,7 +114,7 @@ it('no conditional write fails while the only other agent restarts', async () =>
   const adding = (async () => {
     while (!client.isOver) {
       const response = await add(agents[0])
-      outcomes.add(response.ok || (await response.text()))
+      outcomes.add(response.status === 200 ? 200 : await response.text())
     }
   })()
   for (let round = 0; round < 2; round++) {
@@ -124,5 +124,5 @@ it('no conditional write fails while the only other agent restarts', async () =>
   }
   client.isOver = true
   await adding
-  expect([...outcomes]).toEqual([true])
+  expect([...outcomes]).toEqual([200])
 })
