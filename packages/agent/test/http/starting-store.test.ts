@@ -93,6 +93,30 @@ describe('While a running cluster may still find it, an empty agent', () => {
   })
 
   test.each([
+    ['DELETE', '/v1/kv/a', {}, 200, false],
+    ['GET', '/del?key=a', {}, 200, false],
+    ['PUT', '/v1/kv/own', ifAbsent, 412, true],
+  ])(
+    'makes %s %s wait if a member that seemed empty was heard after the last poll',
+    async (method, path, init, status, isKept) => {
+      const { copy, delayed, elapse, network, open, store } = await starting()
+      const peer = await open('b')
+      await Promise.all([peer.put('a', 'chosen'), store.put('own', 'first')])
+      store.driver.present('b', { isMapEmpty: true })
+      elapse(1_000)
+      clearTimeout(copy.timer)
+      network.delivers = (from) => from === 'b' && store.stats().peersAhead === 0
+      peer.driver.present('self')
+      await until(() => store.stats().peersAhead === 1)
+      const { answer } = await delayed(method, path, init)
+      network.delivers = () => true
+      elapse(2_000)
+      expect((await answer).status).toBe(status)
+      expect(store.get('a') !== undefined).toBe(isKept)
+    },
+  )
+
+  test.each([
     ['PUT', '/v1/kv/a', ifAbsent],
     ['PUT', '/v1/kv/?key=a', ifAbsent],
     ['GET', '/v1/export', {}],

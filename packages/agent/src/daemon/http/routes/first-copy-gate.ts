@@ -29,6 +29,8 @@ export function afterFirstCopy(agent: AgentServices, routes: readonly Route[]): 
       if (copy.holds('expiry') && hasTtl(exchange)) await copy.wait('expiry', exchange.gone)
       const isKeyHere = () => hasKey(agent, requestedKey(parameters, parseQuery(exchange.search)))
       const kind = kindOf(route, exchange, isKeyHere)
+      // A peer that seemed empty may have spoken since the last poll. The route would then refuse.
+      if (kind === 'write' && !copy.holds(kind)) copy.update()
       if (kind !== undefined && copy.holds(kind)) await copy.wait(kind, exchange.gone)
       const isMarked = copy.isIncomplete || (contact.isStale && kind === 'read')
       if (!isMarked) return await route.run(...input)
