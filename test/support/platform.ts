@@ -14,6 +14,7 @@ const obstacles = {
   '/dev/zero': platform === 'win32' && 'Windows has no /dev/zero',
   'abstract sockets': platform !== 'linux' && 'only Linux has abstract Unix sockets',
   checks: platform !== 'linux' && '`npm run check` needs Linux',
+  'deleting open files': platform === 'win32' && 'Windows keeps a file that SQLite has open',
   'fast event loop': isWine && 'Wine is too slow for a time limit of the transport',
   fetch: isWine && "Wine refuses the keep-alive option of Node's fetch and WebSocket",
   'file modes': platform === 'win32' && 'Windows has no file modes',

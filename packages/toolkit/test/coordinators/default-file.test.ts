@@ -4,6 +4,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -12,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@hearsay/memberlist/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { defaultFile } from '../../src/coordinators/sqlite/default-file.ts'
 
 const [A, B] = ['a', 'b'].map((digit) => digit.repeat(16))
@@ -80,6 +82,7 @@ describe('the default file', () => {
   })
 
   it('comes back, in the same place, after a cleaner has deleted its folders', async () => {
+    needs('deleting open files')
     const home = newHome()
     const first = await start(home, A)
     await first.location()
@@ -93,7 +96,7 @@ describe('the default file', () => {
     const first = await start(home, A)
     const other = join(newHome(), '..')
     rmSync(join(home, '..'), { recursive: true })
-    symlinkSync(other, join(home, '..'), 'junction')
+    renameSync(other, join(home, '..'))
     expect((await start(home, A)).place).not.toBe(first.place)
   })
 })
