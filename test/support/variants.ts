@@ -9,6 +9,11 @@ export function variants<const Variant>(first: Variant, ...others: Variant[]): V
   return IS_ALL ? [first, ...others] : [first]
 }
 
+/** The cases of a table that only `--all` runs. */
+export function slowCases<Case>(cases: Case[]): Case[] {
+  return IS_ALL ? cases : []
+}
+
 /** A test that only `--all` runs. CI does not list it as skipped, since nothing is missing there. */
 export function slowIt(name: string, test: () => Promise<void> | void, timeoutMs?: number): void {
   if (IS_ALL) it(name, test, timeoutMs)

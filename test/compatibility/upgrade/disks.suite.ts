@@ -33,7 +33,7 @@ import {
   until,
 } from '../../support/index.ts'
 import { isIsolated } from '../../support/isolation.ts'
-import { IS_ALL, slowIt, variants } from '../../support/variants.ts'
+import { slowCases, slowIt, variants } from '../../support/variants.ts'
 import { buildLastRelease } from './release.ts'
 
 const MIB = 1_048_576
@@ -110,7 +110,7 @@ describe("A store's directory", () => {
     expect(await head.call('read', directory)).toEqual(intact(entries))
   })
 
-  it.skipIf(!isIsolated).each(IS_ALL ? [100, 33_800] : [])(
+  it.skipIf(!isIsolated).each(slowCases([100, 33_800]))(
     'is only read while the disk lacks room, and migrates with the room that it asks for (values of %i bytes)',
     async (bytes) => {
       const [[last, head], disk] = [await startUsers(), temporaryFolder()]

@@ -1,6 +1,6 @@
 // @module-tag simulation
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { IS_ALL, variants } from '../../support/variants.ts'
+import { slowCases, variants } from '../../support/variants.ts'
 import { type Builds, loadBuilds, loadMutant, type Mutation } from './builds.ts'
 import { drawDeployPlan } from './conditional/deploys.ts'
 import { drawConditionalPlan } from './conditional/plan.ts'
@@ -29,7 +29,7 @@ const answersEarly: Mutation = [
 const skipsSync: Mutation = ['storage/thread/rows.ts', 'synchronous = FULL', 'synchronous = OFF']
 
 /** Faults that the search finds only after many seeds, and that only `--all` plants. */
-const slowMutants = (cases: [string, Mutation, string][]) => it.for(IS_ALL ? cases : [])
+const slowMutants = (cases: [string, Mutation, string][]) => it.for(slowCases(cases))
 
 it.for<[string, Mutation, Fault, string]>(
   variants(

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Memberlist } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { slowIt, variants } from '../../../../test/support/variants.ts'
 import { keyId, readKey } from '../../src/configuration/key.ts'
 import { run } from '../commands/run.ts'
 import { eventually, started } from './started.ts'
@@ -45,28 +44,28 @@ test('An agent with the wrong gossip key does not become ready until it gets the
   expect(await seed.stop()).toContain('stops with 2 keys in memory')
 })
 
-slowIt(
-  'Without a record of the given keys, an agent uses its saved gossip key instead of --key, and becomes ready with its stored data even if the cluster rejects that key',
-  async () => {
-    const data = disk()
-    const first = await agent('--key', OLD, ...data)
-    await first.put('price')
-    expect(await first.stop()).not.toContain('in memory')
-    rmSync(join(data[1], 'given-key-ids.json'))
-    const seed = await agent('--key', NEW)
-    const again = await agent('--key', NEW, '--join', seed.gossip, ...data)
-    await again.reaches({ status: 'ready' })
-    const check = await run(['agent', '--check', '-o', 'json', '--key', NEW, ...data])
-    for (const { values } of [JSON.parse(check.stdout), await again.get('/v1/config')]) {
-      expect(values.filter(({ name }) => /^(unused-)?key$/.test(name))).toMatchObject([
-        { name: 'key', value: [shown(OLD)], label: join(data[1], 'keyring.json') },
-        { name: 'unused-key', value: [shown(NEW)], label: '--key' },
-      ])
-    }
-  },
-)
+test('Without a record of the given keys, an agent uses its saved gossip key instead of --key, and becomes ready with its stored data even if the cluster rejects that key', async () => {
+  const data = disk()
+  const first = await agent('--key', OLD, ...data)
+  await first.put('price')
+  expect(await first.stop()).not.toContain('in memory')
+  rmSync(join(data[1], 'given-key-ids.json'))
+  const seed = await agent('--key', NEW)
+  const again = await agent('--key', NEW, '--join', seed.gossip, ...data)
+  await again.reaches({ status: 'ready' })
+  const check = await run(['agent', '--check', '-o', 'json', '--key', NEW, ...data])
+  for (const { values } of [JSON.parse(check.stdout), await again.get('/v1/config')]) {
+    expect(values.filter(({ name }) => /^(unused-)?key$/.test(name))).toMatchObject([
+      { name: 'key', value: [shown(OLD)], label: join(data[1], 'keyring.json') },
+      { name: 'unused-key', value: [shown(NEW)], label: '--key' },
+    ])
+  }
+})
 
-test.each(variants(['all rounds', [OLD]], ['the last two rounds', [OLD, NEW]]))(
+test.each([
+  ['all rounds', [OLD]],
+  ['the last two rounds', [OLD, NEW]],
+])(
   'An agent without a record of its given keys that has missed %s of a rotation rejoins after the command that doctor prints',
   async (_, saved) => {
     const data = disk()
@@ -86,7 +85,7 @@ test.each(variants(['all rounds', [OLD]], ['the last two rounds', [OLD, NEW]]))(
   },
 )
 
-slowIt('An agent that has members says how to switch back from the given key', async () => {
+test('An agent that has members says how to switch back from the given key', async () => {
   const data = diskWith(NEW)
   const seed = await agent('--key', NEW)
   const { command, get } = await agent('--key', OLD, '--join', seed.gossip, ...data)
@@ -95,18 +94,15 @@ slowIt('An agent that has members says how to switch back from the given key', a
   expect(stderr).toContain(`go back with \`hearsay keys use ${keyId(readKey(NEW))}`)
 })
 
-slowIt(
-  'The id of the given key is refused again once that key has been used and removed',
-  async () => {
-    const data = diskWith(OLD)
-    const { command } = await agent('--key', NEW, ...data)
-    const id = keyId(readKey(NEW))
-    const codes = []
-    for (const step of [`use ${id}`, `use ${OLD}`, `remove ${id}`, `use ${id}`])
-      codes.push((await command('keys', ...step.split(' '))).exitCode)
-    expect(codes).toEqual([0, 0, 0, 1])
-  },
-)
+test('The id of the given key is refused again once that key has been used and removed', async () => {
+  const data = diskWith(OLD)
+  const { command } = await agent('--key', NEW, ...data)
+  const id = keyId(readKey(NEW))
+  const codes = []
+  for (const step of [`use ${id}`, `use ${OLD}`, `remove ${id}`, `use ${id}`])
+    codes.push((await command('keys', ...step.split(' '))).exitCode)
+  expect(codes).toEqual([0, 0, 0, 1])
+})
 
 test('`keys remove` names an agent that was stopped', async () => {
   const keys = ['--key', NEW, '--key', OLD]
@@ -191,13 +187,13 @@ describe('In a rotation on two agents,', () => {
     },
   )
 
-  test.each(variants(['remove', oldId], ['use', newId]))(
-    '`keys %s` does not warn of a change that the agent refuses',
-    async (verb, id) => {
-      const [a] = await pair([OLD], [OLD])
-      expect(await a.command('keys', verb, id)).toMatchObject({ exitCode: 1, stderr: '' })
-    },
-  )
+  test.each([
+    ['remove', oldId],
+    ['use', newId],
+  ])('`keys %s` does not warn of a change that the agent refuses', async (verb, id) => {
+    const [a] = await pair([OLD], [OLD])
+    expect(await a.command('keys', verb, id)).toMatchObject({ exitCode: 1, stderr: '' })
+  })
 })
 
 test('`keys use` names a member that cannot report its keys', async () => {
@@ -241,22 +237,20 @@ describe('At a restart with a data directory,', () => {
   test.each([
     ['a new given key replaces the saved one', [], [[OLD], [NEW]], [NEW]],
     ['an unchanged setting does not undo a rotation', rotation, [[OLD], [OLD]], [NEW]],
-    ...variants(
-      ['a setting does not cut short a rotation', [`add ${NEW}`], [[OLD], [NEW]], [OLD, NEW]],
-      ['the replacement lasts', [], [[OLD], [NEW], []], [NEW]],
-      ['a new given key replaces a rotated one', rotation, [[OLD], [THIRD]], [THIRD]],
+    ['a setting does not cut short a rotation', [`add ${NEW}`], [[OLD], [NEW]], [OLD, NEW]],
+    ['the replacement lasts', [], [[OLD], [NEW], []], [NEW]],
+    ['a new given key replaces a rotated one', rotation, [[OLD], [THIRD]], [THIRD]],
+    [
+      'a new order of the given keys applies',
+      [],
       [
-        'a new order of the given keys applies',
-        [],
-        [
-          [OLD, NEW],
-          [NEW, OLD],
-        ],
+        [OLD, NEW],
         [NEW, OLD],
       ],
-      ['a key that is no longer given is dropped', [], [[NEW, OLD], [NEW]], [NEW]],
-      ['nor does it after a start without a key', rotation, [[OLD], [], [OLD]], [NEW]],
-    ),
+      [NEW, OLD],
+    ],
+    ['a key that is no longer given is dropped', [], [[NEW, OLD], [NEW]], [NEW]],
+    ['nor does it after a start without a key', rotation, [[OLD], [], [OLD]], [NEW]],
   ])('%s', async (_, commands, starts, keys) => {
     expect((await restarted(commands, ...starts)).ids).toEqual(keys.map(shown))
   })

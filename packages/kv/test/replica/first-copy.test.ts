@@ -3,12 +3,13 @@
 // - Neither says that it has the cluster's keys while it lacks one of them.
 // - Each says so in the end, if a running member has the keys.
 import { describe, expect, it } from 'vitest'
+import { IS_ALL } from '../../../../test/support/variants.ts'
 import { isCopied } from '../../src/replica/copy-machine.ts'
 import { leafOf } from '../../src/replica/write.ts'
 import { World } from '../world.ts'
 
 const SEARCH_MS = 6_000
-const seeds = Array.from({ length: process.env.CHECK_ALL ? 100 : 8 }, (_, index) => index + 1)
+const seeds = Array.from({ length: IS_ALL ? 100 : 8 }, (_, index) => index + 1)
 const keysOf = (seed, length) => Array.from({ length }, (_, index) => `${seed}/${index}`)
 
 /** Starts `holders` members with the keys, and returns two more that are stopped and have no disk. */

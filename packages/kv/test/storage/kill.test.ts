@@ -3,6 +3,7 @@ import { Buffer } from 'node:buffer'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ON_SOURCES, Process } from '../../../../test/support/process.ts'
+import { IS_ALL } from '../../../../test/support/variants.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import { contents, temporaryDirectory } from './contents.ts'
 
@@ -29,7 +30,7 @@ test('A storage keeps every acknowledged write when its process is killed while 
   const directory = temporaryDirectory()
   const confirmed = new Set<number>()
   let next = 0
-  for (let life = 0; life < (process.env.CHECK_ALL ? 5 : 2); life++) {
+  for (let life = 0; life < (IS_ALL ? 5 : 2); life++) {
     const stored = life === 1 ? 5_200 : 150 + life * 147
     for (const number of await writeAndKill(directory, next, stored)) {
       confirmed.add(number)

@@ -1,7 +1,6 @@
 // @module-tag slow
 // @module-tag all-only
 import { describe, expect, it, vi } from 'vitest'
-import { IS_ALL } from '../../../../test/support/variants.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 
@@ -32,7 +31,7 @@ describe('A new process whose key the running process refuses', () => {
 
   it('grants no claim', async () => {
     await using deploy = await deployed()
-    const claim = deploy.fresh.cluster.claim('job', { ttlMs: IS_ALL ? 600_000 : 60_000 })
+    const claim = deploy.fresh.cluster.claim('job', { ttlMs: 600_000 })
     expect(await deploy.world.during(claim)).toBe(false)
   })
 
