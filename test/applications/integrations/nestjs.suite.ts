@@ -150,7 +150,7 @@ describe.each(majors)(
       })
 
       it('run when they are triggered manually', async () => {
-        expect(await situation('byHand')).toBe(3)
+        expect(await situation('byHand')).toBe(2)
       })
 
       it('run once per cluster if they are added at runtime and opt in, and cause a warning if they do not opt in', async () => {
