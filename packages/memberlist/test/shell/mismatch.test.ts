@@ -55,6 +55,20 @@ it.each([{ label: 'b' }, {}])(
   },
 )
 
+it('findMismatch makes a seed with our label warn of no other, if it refused our versions', async () => {
+  const shared = { ...one, label: 'a' }
+  const versions = { delegateProtocolMin: 9, delegateProtocolMax: 9, delegateProtocolVersion: 9 }
+  const [seed, list] = [await member(shared), await member({ ...shared, ...versions })]
+  const codes = []
+  seed.on('warning', ({ code }) => codes.push(code))
+  const outcome = await failedJoin(list, seed.local)
+  expect(wasTurnedAway(outcome)).toBe(true)
+  expect(await list.internal.findMismatch(outcome)).toBeUndefined()
+  await seed.shutdown()
+  expect(codes).toContain('version')
+  expect(codes).not.toContain('label-missing')
+})
+
 it.each([
   ['closes', (socket) => socket.end()],
   ['resets', (socket) => socket.once('data', () => socket.resetAndDestroy())],

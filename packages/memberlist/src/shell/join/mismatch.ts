@@ -43,9 +43,10 @@ export async function findMismatch(
   const hasOtherKey = async (): Promise<boolean> => (await ping(node, to, own)) === 'other key'
   // Skip the key check if the join got no reply at all. A member with our label but another key
   // would have replied with an error.
-  if (error?.data['reason'] !== 'empty' && (await hasOtherKey())) {
-    return { kind: 'key', address, persists: hasOtherKey }
-  }
+  const answer = error?.data['reason'] === 'empty' ? undefined : await ping(node, to, own)
+  if (answer === 'other key') return { kind: 'key', address, persists: hasOtherKey }
+  // This member has our label, so a ping with another would make it warn of a false mismatch.
+  if (answer === 'ack') return undefined
   for (const label of [...node.exchanges.otherLabels, EMPTY]) {
     if (Buffer.compare(label, own) === 0) continue
     const persists = async (): Promise<boolean> => {
