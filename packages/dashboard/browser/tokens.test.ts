@@ -75,7 +75,7 @@ describe.each(locales)('the dashboard (%s)', (locale, words) => {
   it('offers no change with the read token, until the user signs in with the other one', async () => {
     const key = ['--key', Buffer.alloc(32, 1).toString('base64')]
     const agent = cluster.add(await Agent.start('a', '--token', FULL, '--read-token', READ, ...key))
-    // If b had a store and died before a watched it, a would be out of touch, and refuse the save.
+    // This agent has no store. A store that dies unwatched would leave the other one out of touch.
     const gone = cluster.add(await Agent.start('b', '--join', agent.gossip, '--kv', 'none', ...key))
     const body = JSON.stringify({ key: Buffer.alloc(32, 2).toString('base64') })
     await agent.call('keys', { method: 'POST', headers, body })

@@ -55,7 +55,7 @@ it.each([{ label: 'b' }, {}])(
   },
 )
 
-it('findMismatch makes a seed with our label warn of no other, if it refused our versions', async () => {
+it('findMismatch causes no label warning at a seed that has refused our protocol versions', async () => {
   const shared = { ...one, label: 'a' }
   const versions = { delegateProtocolMin: 9, delegateProtocolMax: 9, delegateProtocolVersion: 9 }
   const [seed, list] = [await member(shared), await member({ ...shared, ...versions })]
