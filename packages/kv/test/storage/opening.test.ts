@@ -84,6 +84,34 @@ test('A repair saves the keys of the database if the write-ahead log stays unrea
   expect([damage.kept, found]).toEqual([1, { inDatabase: '1' }])
 })
 
+test('A repair saves every key if the disk fails the first read of each page', () => {
+  damage()
+  let reads = 0
+  const failsFirst = (_file, block) => block.length >= 8_192 && reads++ % 2 === 0
+  failWith(systemError('EIO', 'i/o error'), fs, 'readSync', failsFirst)
+  expect(openFolder(directory).found).toEqual(KEYS)
+})
+
+test('A repair is still reported after a start that ended just before it was open', () => {
+  damage()
+  const ending = new Folder(directory)
+  expect(() => ending.open(vi.fn(), () => expect.fail('killed'))).toThrow('killed')
+  ending.close()
+  expect(openFolder(directory).damage.text).toContain('interrupted')
+})
+
+test('A storage loads its keys if the disk was gone while it was opened for writing', () => {
+  const folder = new Folder(directory)
+  let isGone = false
+  const failsFromFirstWrite = (_path, flags) =>
+    (isGone ||= flags === 'a' && folder.contents.count > 0)
+  failWith(systemError('EIO', 'i/o error'), fs, 'openSync', failsFromFirstWrite)
+  folder.open(() => undefined)
+  healDisk()
+  expect([isGone, [...folder.contents.parts()].length]).toEqual([true, 1])
+  folder.close()
+})
+
 describe('If a directory cannot be synced, a storage', () => {
   const failSyncs = (code: string) =>
     failWith(systemError(code, 'i/o error'), fs, 'fsyncSync', (file) =>

@@ -59,22 +59,30 @@ export function* committedPages(database: string, wal: string): Generator<[numbe
 const saltOf = (frame: Buffer): Buffer => frame.subarray(8, 16)
 const endsCommit = (frame: Buffer): boolean => frame.readUInt32BE(4) !== 0
 
-/** Yields the whole blocks of a file, which may be missing. A block with a bad sector has zeros. */
+/** Yields the whole blocks of a file, which may be missing. */
 function* blocksOf(path: string, start: number, blockBytes: number): Generator<Buffer, undefined> {
   const size = sizeOf(path)
   if (size === 0) return
   const file = openSync(path, 'r')
   try {
     for (let at = start; at + blockBytes <= size; at += blockBytes) {
-      const block = Buffer.alloc(blockBytes)
-      try {
-        readSync(file, block, 0, blockBytes, at)
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error
-      }
-      yield block
+      yield readBlock(file, at, blockBytes)
     }
   } finally {
     closeSync(file)
   }
+}
+
+/** A block that the disk twice fails to read has a bad sector, and counts as zeros. */
+function readBlock(file: number, at: number, blockBytes: number): Buffer {
+  const block = Buffer.alloc(blockBytes)
+  for (let attempt = 0; attempt < 2; attempt++) {
+    try {
+      readSync(file, block, 0, blockBytes, at)
+      break
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error
+    }
+  }
+  return block
 }
