@@ -84,12 +84,40 @@ test('A repair saves the keys of the database if the write-ahead log stays unrea
   expect([damage.kept, found]).toEqual([1, { inDatabase: '1' }])
 })
 
-test('A repair saves every key if the disk fails the first read of each page', () => {
-  damage()
-  let reads = 0
-  const failsFirst = (_file, block) => block.length >= 8_192 && reads++ % 2 === 0
-  failWith(systemError('EIO', 'i/o error'), fs, 'readSync', failsFirst)
+test.each(['fails', 'is short'])(
+  'A repair saves every key if the first read of a page %s',
+  (how) => {
+    damage()
+    const { readSync } = fs
+    const tried = new Set()
+    vi.spyOn(fs, 'readSync').mockImplementation((file, block, from, length, at) => {
+      if (length < 8_192 || tried.has(block)) return readSync(file, block, from, length, at)
+      tried.add(block)
+      if (how === 'fails') throw systemError('EIO', 'i/o error')
+      return readSync(file, block, from, 4_096, at)
+    })
+    syncBuiltinESMExports()
+    expect(openFolder(directory).found).toEqual(KEYS)
+  },
+)
+
+test('A repaired copy survives a start at which the disk refuses to move it into place', () => {
+  renameSync(entries, `${entries}.rebuilt`)
+  mkdirSync(`${entries}.damaged-unreported`)
+  failWith(systemError('EIO', 'i/o error'), fs, 'renameSync', (from) => from.endsWith('.rebuilt'))
+  openFolder(directory).folder.close()
+  healDisk()
   expect(openFolder(directory).found).toEqual(KEYS)
+})
+
+test('A directory of a later format is refused although the disk fails to look up that format', () => {
+  const format = join(directory, 'format')
+  writeFileSync(format, '99\n')
+  const { existsSync } = fs
+  vi.spyOn(fs, 'existsSync').mockImplementation((path) => path !== format && existsSync(path))
+  failWith(systemError('EIO', 'i/o error'), fs, 'statSync', (path) => path === format)
+  expect(() => openFolder(directory)).toThrow('i/o error')
+  expect(fs.readFileSync(format, 'utf8')).toBe('99\n')
 })
 
 test('A repair is still reported after a start that ended just before it was open', () => {
@@ -108,6 +136,9 @@ test('A storage loads its keys if the disk was gone while it was opened for writ
   failWith(systemError('EIO', 'i/o error'), fs, 'openSync', failsFromFirstWrite)
   folder.open(() => undefined)
   healDisk()
+  renameSync(entries, `${entries}.away`)
+  expect(() => [...folder.contents.parts()]).toThrow('records are missing')
+  renameSync(`${entries}.away`, entries)
   expect([isGone, [...folder.contents.parts()].length]).toEqual([true, 1])
   folder.close()
 })

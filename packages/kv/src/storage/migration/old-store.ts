@@ -6,9 +6,9 @@
 //
 // Until step 2, earlier releases can still use the directory, so a copy that is found then counts for
 // nothing. The folder is never renamed, because it may be a link to another disk, or a mount point.
-import { existsSync, renameSync } from 'node:fs'
+import { renameSync } from 'node:fs'
 import { join } from 'node:path'
-import { diskIsFull, makeDirectory, removeAll, sizeOf, syncDirectory } from '../disk.ts'
+import { diskIsFull, exists, makeDirectory, removeAll, sizeOf, syncDirectory } from '../disk.ts'
 import { checkFormat, markFormat, writeFormat } from '../format.ts'
 import type { FileLock } from '../lock.ts'
 import {
@@ -63,13 +63,13 @@ export class OldStore {
   /** An earlier release may have been killed before it moved its repaired copy into place. */
   private get folder(): string {
     const { path } = this
-    const isEmpty = dataFiles(path).length === 0 && !existsSync(databaseIn(path))
+    const isEmpty = dataFiles(path).length === 0 && !exists(databaseIn(path))
     return isEmpty && dataFiles(rebuiltPath(path)).length > 0 ? rebuiltPath(path) : path
   }
 
   keepOut(lockOf: (file: string) => FileLock): void {
     const file = join(this.path, 'LOCK')
-    if (existsSync(file) || dataFiles(this.path).length > 0) this.lock ??= lockOf(file)
+    if (exists(file) || dataFiles(this.path).length > 0) this.lock ??= lockOf(file)
   }
 
   finishRepair(lockOf: (file: string) => FileLock): void {
@@ -123,7 +123,7 @@ export class OldStore {
   private readAll(onShare?: OnShare): OldContents {
     const seal = `complete-at-${readConfirmed(this.directory)}`
     const snapshots = namesIn(this.directory)
-      .filter((name) => name.startsWith(SNAPSHOT) && existsSync(join(this.directory, name, seal)))
+      .filter((name) => name.startsWith(SNAPSHOT) && exists(join(this.directory, name, seal)))
       .map((name) => filesIn(join(this.directory, name)))
     const own = filesIn(this.folder)
     const paths = [own, ...snapshots].flatMap(({ possible }) => possible)
@@ -174,8 +174,7 @@ export class OldStore {
       for (const name of namesIn(this.directory).filter((each) => OLD_FOLDER.test(each))) {
         const folder = join(this.directory, name)
         // A snapshot may have records that the damaged files have lost.
-        if (name.startsWith(SNAPSHOT) && existsSync(damaged))
-          renameSync(folder, join(damaged, name))
+        if (name.startsWith(SNAPSHOT) && exists(damaged)) renameSync(folder, join(damaged, name))
         else removeAll(folder)
       }
     })

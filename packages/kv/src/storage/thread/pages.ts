@@ -73,16 +73,19 @@ function* blocksOf(path: string, start: number, blockBytes: number): Generator<B
   }
 }
 
-/** A block that the disk twice fails to read has a bad sector, and counts as zeros. */
+/** What the disk twice fails to read has a bad sector, and counts as zeros. */
 function readBlock(file: number, at: number, blockBytes: number): Buffer {
   const block = Buffer.alloc(blockBytes)
-  for (let attempt = 0; attempt < 2; attempt++) {
+  // A failure in the middle of a block shows as a short read, and not as an error.
+  for (let filled = 0, failures = 0; filled < blockBytes && failures < 2;) {
+    let count = 0
     try {
-      readSync(file, block, 0, blockBytes, at)
-      break
+      count = readSync(file, block, filled, blockBytes - filled, at + filled)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error
     }
+    filled += count
+    if (count === 0) failures++
   }
   return block
 }

@@ -64,6 +64,29 @@ test('Only the first start on an old directory loads the migration', async () =>
   expect([loads(), loads()]).toEqual([true, false])
 })
 
+test('An old repaired copy does not replace a database that the disk once fails to look up', async () => {
+  const [old, stale] = [await oldDirectory(), await new OldDirectory().write([{ estale: '1' }])]
+  start(old.path)
+  cpSync(stale.entries, `${old.entries}.rebuilt`, { recursive: true })
+  const { existsSync, statSync } = fs
+  let failures = 1
+  const fails = (path) => path === join(old.entries, 'store.db') && failures-- > 0
+  const spies = [
+    vi.spyOn(fs, 'existsSync').mockImplementation((path) => !fails(path) && existsSync(path)),
+    vi.spyOn(fs, 'statSync').mockImplementation((path, options) => {
+      if (fails(path)) throw new Error('EIO: i/o error')
+      return statSync(path, options)
+    }),
+  ]
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore()
+    syncBuiltinESMExports()
+  })
+  expect(start(old.path)).toEqual({ records: old.records })
+  expect(failures).toBeLessThan(1)
+})
+
 describe('An old directory opens whole', () => {
   test('and loses the scratch folders of earlier releases', async () => {
     const { path, entries, records } = await oldDirectory()
