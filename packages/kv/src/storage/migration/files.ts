@@ -1,8 +1,7 @@
 // Finds out which of LevelDB's files count. Its manifest lists them, and `CURRENT` names the manifest.
 import { Buffer } from 'node:buffer'
-import { readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { exists } from '../disk.ts'
 import { namesIn } from '../thread/old-files.ts'
 import { Cursor } from './bytes.ts'
 import { recordsIn } from './logs.ts'
@@ -32,7 +31,7 @@ export function filesIn(folder: string): Files {
     const [path, number] = [join(folder, name), Number.parseInt(name, 10)]
     const isLog = name.endsWith('.log')
     const isListed = isLog ? number >= oldestLog : sizes.has(number)
-    const isComplete = !isLog && exists(path) && statSync(path).size === sizes.get(number)
+    const isComplete = !isLog && existsSync(path) && statSync(path).size === sizes.get(number)
     return { path, isListed, isComplete, isReplaced: !isListed && (isLog || removed.has(number)) }
   })
   // A crash can leave files that a compaction has replaced. They would bring deleted keys back, so

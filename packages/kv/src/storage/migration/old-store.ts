@@ -6,7 +6,7 @@
 //
 // Until step 2, earlier releases can still use the directory, so a copy that is found then counts for
 // nothing. The folder is never renamed, because it may be a link to another disk, or a mount point.
-import { renameSync } from 'node:fs'
+import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { diskIsFull, exists, makeDirectory, removeAll, sizeOf, syncDirectory } from '../disk.ts'
 import { checkFormat, markFormat, writeFormat } from '../format.ts'
@@ -123,7 +123,7 @@ export class OldStore {
   private readAll(onShare?: OnShare): OldContents {
     const seal = `complete-at-${readConfirmed(this.directory)}`
     const snapshots = namesIn(this.directory)
-      .filter((name) => name.startsWith(SNAPSHOT) && exists(join(this.directory, name, seal)))
+      .filter((name) => name.startsWith(SNAPSHOT) && existsSync(join(this.directory, name, seal)))
       .map((name) => filesIn(join(this.directory, name)))
     const own = filesIn(this.folder)
     const paths = [own, ...snapshots].flatMap(({ possible }) => possible)

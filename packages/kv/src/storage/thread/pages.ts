@@ -73,7 +73,7 @@ function* blocksOf(path: string, start: number, blockBytes: number): Generator<B
   }
 }
 
-/** What the disk twice fails to read has a bad sector, and counts as zeros. */
+/** Bytes that the disk twice fails to read are in a bad sector, and count as zeros. */
 function readBlock(file: number, at: number, blockBytes: number): Buffer {
   const block = Buffer.alloc(blockBytes)
   // A failure in the middle of a block shows as a short read, and not as an error.
