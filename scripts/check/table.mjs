@@ -55,7 +55,7 @@ for (const { group, name, files } of findSuites()) {
     ...checksOf(group, untimedName, files.filter(isUntimedFile), '--testTimeout=0'),
   )
 }
-const isPrompt = ({ name }) => /^(busy-hosts|interop)\b/.test(name)
+const isPrompt = ({ name }) => /^(busy-hosts|dead-connections|interop)\b/.test(name)
 const isAlone = ({ name }) => /^(chaos|kubernetes|objects|runbook|workers-slow)\b/.test(name)
 /** The last of these start first, so that the other suites do not end long before them. */
 const byLength = [
